@@ -25,9 +25,21 @@ pub(super) const FILE: &str = "changes";
 pub(super) struct Changes {
     named: NamedFile,
     max_bytes: u64,
-    /// All records before it were reported.
+    /// All records before this position were reported.
     reported: PlainMutex<Position>,
+    /// Held by the thread that reports. Others only try it, because a report may call the tier again.
     reporting: PlainMutex<()>,
+}
+
+/// The outcome of looking for new changes.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Followed {
+    /// All changes so far were reported, and later ones will arrive in the same file.
+    UpToDate,
+    /// A file was removed, replaced or damaged, so changes may be missed. The files must be opened again.
+    Outdated,
+    /// Another thread is reporting, and may not have finished.
+    Busy,
 }
 
 /// The end of a record.
@@ -47,21 +59,24 @@ impl Position {
         Ok(Self { offset, checksum })
     }
 
+    /// Whether the same record still ends here. If not, the file was cut or overwritten.
     fn is_in(self, file: &File) -> bool {
         Self::read(file, self.offset).is_ok_and(|now| now == self)
     }
 }
 
 impl Changes {
-    /// `from_start`: also the records that the file has now are reported.
+    /// Opens or creates the file. With `from_start`, the records that it has now will be reported too.
     pub(super) fn open(root: &Root, max_bytes: u64, from_start: bool) -> io::Result<Self> {
         let named = NamedFile::open_or_create(root, FILE, Access::Append)?;
-        let reported =
-            Position::read(&named.file, if from_start { 0 } else { named.file.metadata()?.len() })?;
+        let start = if from_start { 0 } else { named.file.metadata()?.len() };
+        let reported = Position::read(&named.file, start)?;
         Ok(Self { named, max_bytes, reported: PlainMutex::new(reported), reporting: PlainMutex::default() })
     }
 
-    /// Returns whether the records are in the file that is in place.
+    /// Appends a record for each name, and removes the file if it is full then.
+    ///
+    /// Returns `false` if the file had been removed or replaced before: other processes may read a new one.
     pub(super) fn append(&self, writer: u64, names: &[String]) -> io::Result<bool> {
         let mut records = Vec::new();
         for name in names {
@@ -77,29 +92,39 @@ impl Changes {
         Ok(length.is_some())
     }
 
-    /// Reports the new records of other writers. Returns whether the file will also have all later ones.
-    /// `None`: another thread is reporting them.
-    pub(super) fn follow(&self, reader: u64, report: impl Fn(&str)) -> Option<bool> {
-        let (length, reported) = (self.named.length_in_place(), *self.reported.lock());
-        if length == Some(reported.offset) && reported.is_in(&self.named.file) {
-            return Some(true);
+    /// Reports the new records of all writers except `reader`.
+    pub(super) fn follow(&self, reader: u64, report: impl Fn(&str)) -> Followed {
+        let length = self.named.length_in_place();
+        let reported = *self.reported.lock();
+        let has_nothing_new = length == Some(reported.offset) && reported.is_in(&self.named.file);
+        if has_nothing_new {
+            return Followed::UpToDate;
         }
-        let _reporting = self.reporting.try_lock()?;
-        let is_whole = self.report_rest(reader, report).is_some();
-        if !is_whole && length.is_some() {
+        let Some(_reporting) = self.reporting.try_lock() else { return Followed::Busy };
+        // A removed file is read to its end too. A writer removes a full one just after it has appended.
+        let is_damaged = self.report_rest(reader, report).is_none();
+        let is_in_place = length.is_some();
+        if is_damaged && is_in_place {
             // Otherwise each process would stumble over the same bytes.
             drop(remove(self.named.path()));
         }
-        Some(is_whole && length.is_some())
+        if is_damaged || !is_in_place { Followed::Outdated } else { Followed::UpToDate }
     }
 
-    /// `None` if the file is damaged. So is, very rarely, one whose last record is being written.
+    /// Reports the records after the last reported one. `None` if the file is damaged. Very rarely, a file
+    /// whose last record is just being written looks damaged too.
     fn report_rest(&self, reader: u64, report: impl Fn(&str)) -> Option<()> {
-        let (file, from) = (&self.named.file, *self.reported.lock());
+        let file = &self.named.file;
+        let from = *self.reported.lock();
         let end = file.metadata().ok()?.len();
-        let length = end.checked_sub(from.offset).filter(|length| *length <= 2 * self.max_bytes)?;
+        let length = end.checked_sub(from.offset)?;
+        // Writers remove a full file, so one that is much longer is not read into memory.
+        if length > 2 * self.max_bytes {
+            return None;
+        }
         let mut records = vec![0; usize::try_from(length).ok()?];
         read_at(file, &mut records, from.offset).ok()?;
+        // This is checked after the read, so that it also notices a file that was cut during the read.
         if !from.is_in(file) {
             return None;
         }
@@ -110,26 +135,30 @@ impl Changes {
                 report(name);
             }
         }
-        *self.reported.lock() =
-            Position { offset: end, checksum: *records.last_chunk().unwrap_or(&from.checksum) };
+        // The position moves only now. Other threads take it as proof that the reports have returned.
+        let checksum = *records.last_chunk().unwrap_or(&from.checksum);
+        *self.reported.lock() = Position { offset: end, checksum };
         Some(())
     }
 }
 
 pub(super) fn write_record(out: &mut Vec<u8>, writer: u64, name: &str) {
-    let (start, length) = (out.len(), u32::try_from(name.len()).expect("names are short"));
+    let start = out.len();
+    let length = u32::try_from(name.len()).expect("names are short");
     out.extend(length.to_le_bytes());
     out.extend([writer, random_number()].map(u64::to_le_bytes).as_flattened());
     out.extend(name.as_bytes());
     out.extend(xxh3_64(&out[start..]).to_le_bytes());
 }
 
-/// Takes the writer and the name of the first record. `None` if the bytes are none.
+/// Takes the first record, and returns its writer and its name. `None` if it is incomplete or damaged.
 pub(super) fn read_record<'a>(bytes: &mut &'a [u8]) -> Option<(u64, &'a str)> {
     let (length, rest) = bytes.split_first_chunk()?;
     let (writer, rest) = rest.split_first_chunk()?;
-    let (name, rest) = rest.get(8..)?.split_at_checked(usize::try_from(u32::from_le_bytes(*length)).ok()?)?;
-    let (checked, (checksum, rest)) = (&bytes[..bytes.len() - rest.len()], rest.split_first_chunk()?);
+    let (_random, rest) = rest.split_first_chunk::<8>()?;
+    let (name, rest) = rest.split_at_checked(usize::try_from(u32::from_le_bytes(*length)).ok()?)?;
+    let checked = &bytes[..bytes.len() - rest.len()];
+    let (checksum, rest) = rest.split_first_chunk()?;
     *bytes = rest;
     if xxh3_64(checked) != u64::from_le_bytes(*checksum) {
         return None;

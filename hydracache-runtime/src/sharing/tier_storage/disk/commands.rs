@@ -68,10 +68,14 @@ impl DiskTier {
             // A new table alone would leave the copies of other processes until their leases end.
             block_on(folder.change(&markers_of_caches(files)?))?;
             folder.close(files);
-            Markers::replace(&files.root, folder.max_bytes, &block_on(files.values.lock.lock())?)?;
+            let locked = block_on(files.values.lock.lock())?;
+            Markers::replace(&files.root, folder.max_bytes, &locked)?;
+            drop(locked);
+            // The values have ended with their markers. Removing their files only frees the space.
             folder.sync()?;
             remove_unless(files, WITH_NAME, &|name, _| Names::is_types(name))
         });
+        // A tier does not report its own changes, so the copies of this process are ended here.
         if let Some(folder) = self.folder.get() {
             folder.near.all_changed();
         }
@@ -98,7 +102,8 @@ impl DiskTier {
         })
     }
 
-    /// Also for a tier that no cache has. It creates no folder.
+    /// Runs a command on the open files, also for a tier that no cache has started. If the folder is missing,
+    /// the result is the default, and no folder is created.
     fn with_files<T: Default>(
         &self,
         work: impl FnOnce(&Folder, &Arc<Files>) -> io::Result<T>,
@@ -108,21 +113,25 @@ impl DiskTier {
             let no_copies = NearCopies::new(Arc::new(SystemClock::new()), Duration::ZERO, Arc::new(|_| ()));
             Arc::new(Folder::new(&self.path, self.max_bytes, no_copies))
         });
-        let done = if_present(fs::metadata(&folder.path))
-            .and_then(|found| found.map(|_| work(&folder, &block_on(folder.files())?.0)).transpose());
-        folder.problems.reported(done).map(Option::unwrap_or_default)
+        let done = match if_present(fs::metadata(&folder.path)) {
+            Ok(Some(_)) => block_on(folder.files()).and_then(|(files, _lease)| work(&folder, &files)),
+            Ok(None) => Ok(T::default()),
+            Err(error) => Err(error),
+        };
+        folder.problems.reported(done)
     }
 }
 
 /// The function of a file that begins like this. `None` for claims and other records of the tier itself.
 fn function_of(beginning: &[u8]) -> Option<String> {
-    ValueFile::name_in(beginning)
-        .filter(|(_, record)| !Record::is_claim(record))
-        .and_then(|(name, _)| Names::function_of_value(name))
+    let (name, record) = ValueFile::name_in(beginning)?;
+    if Record::is_claim(record) { None } else { Names::function_of_value(name) }
 }
 
+/// The room of all values, and that of each function.
 fn count(files: &Files) -> io::Result<(DiskUsage, BTreeMap<String, DiskUsage>)> {
-    let (mut total, mut functions) = <(DiskUsage, BTreeMap<_, DiskUsage>)>::default();
+    let mut total = DiskUsage::default();
+    let mut functions = BTreeMap::<String, DiskUsage>::new();
     for subfolder in 0..SUBFOLDERS {
         files.values.visit(subfolder, WITH_NAME, &mut |file, beginning| {
             if let Some(function) = function_of(&beginning) {
@@ -139,56 +148,68 @@ fn markers_of_caches(files: &Files) -> io::Result<Vec<String>> {
     let mut markers = BTreeSet::new();
     for subfolder in 0..SUBFOLDERS {
         files.values.visit(subfolder, WITH_NAME, &mut |_, beginning| {
-            markers.extend(
-                ValueFile::name_in(&beginning).and_then(|(name, _)| Some(Names::of_cache_in(name)?.all())),
-            );
+            if let Some((name, _)) = ValueFile::name_in(&beginning)
+                && let Some(names) = Names::of_cache_in(name)
+            {
+                markers.insert(names.all());
+            }
         })?;
     }
     Ok(markers.into_iter().collect())
 }
 
+/// Whether a file is intact, and no marker of its value has changed.
 fn is_valid(files: &Files, name: &str, bytes: &Bytes) -> bool {
-    ValueFile::read(bytes, name).is_some_and(|file| match Record::read(&file.record) {
-        Some(Record::Value(value)) => value
-            .markers
-            .iter()
-            .filter(|(name, _)| !Names::is_absence(name))
-            .all(|(name, marker)| files.markers.read(name).is_ok_and(|now| now == Some(*marker))),
-        // Also the record of a later release.
-        _ => true,
-    })
+    let Some(file) = ValueFile::read(bytes, name) else { return false };
+    // Other records stay, because one that cannot be read may be that of a later release.
+    let Some(Record::Value(value)) = Record::read(&file.record) else { return true };
+    // The marker of an absence is not in the table, so it cannot be compared here.
+    let mut in_table = value.markers.iter().filter(|(name, _)| !Names::is_absence(name));
+    in_table.all(|(name, marker)| files.markers.read(name).is_ok_and(|now| now == Some(*marker)))
 }
 
-/// Removes the files that have expired or that `keeps` refuses. It gets the name and up to `most` bytes.
+/// Removes the files that have expired or that `keeps` refuses, and returns the room of the values among
+/// them. `keeps` gets the name of the value, and the first `most` bytes of the file.
 fn remove_unless(files: &Files, most: u64, keeps: &dyn Fn(&str, &Bytes) -> bool) -> io::Result<DiskUsage> {
-    let (values, mut removed) = (&files.values, DiskUsage::default());
+    let values = &files.values;
+    let mut removed = DiskUsage::default();
     for subfolder in 0..SUBFOLDERS {
         let mut useless = Vec::new();
         values.visit(subfolder, most, &mut |file, bytes| {
             let bytes = Bytes::from(bytes);
-            if !(file.is_alive && ValueFile::name_in(&bytes).is_some_and(|(name, _)| keeps(name, &bytes))) {
-                if function_of(&bytes).is_some() {
-                    removed.add(file.bytes);
-                }
-                useless.push(file);
+            let is_kept =
+                file.is_alive && ValueFile::name_in(&bytes).is_some_and(|(name, _)| keeps(name, &bytes));
+            if is_kept {
+                return;
             }
+            if function_of(&bytes).is_some() {
+                removed.add(file.bytes);
+            }
+            useless.push(file);
         })?;
         for some in useless.chunks(REMOVED_AT_ONCE) {
-            values.update_usage(&block_on(values.lock.lock())?, |usage| values.remove_all(some, usage))??;
+            let locked = block_on(values.lock.lock())?;
+            values.update_usage(&locked, |usage| values.remove_all(some, usage))??;
         }
         remove_leftovers(&values.subfolder(subfolder));
-        // A folder keeps the room of its names. This fails unless it is empty.
-        block_on(values.lock.lock()).map(|_locked| drop(fs::remove_dir(values.subfolder(subfolder))))?;
+        // A folder keeps the room of the names that it had, so an empty one is removed. For any other this
+        // fails. The lock keeps it from vanishing under a writer that is about to create a file in it.
+        let _locked = block_on(values.lock.lock())?;
+        drop(fs::remove_dir(values.subfolder(subfolder)));
     }
     remove_leftovers(&files.root.path);
     Ok(removed)
 }
 
+/// Windows renames a file before it removes it. This removes those that a killed process has left.
 fn remove_leftovers(folder: &Path) {
-    if cfg!(windows) {
-        let paths = fs::read_dir(folder).into_iter().flatten().flatten().map(|entry| entry.path());
-        paths
-            .filter(|path| path.to_string_lossy().ends_with(REMOVED))
-            .for_each(|path| drop(fs::remove_file(path)));
+    if !cfg!(windows) {
+        return;
+    }
+    let Ok(entries) = fs::read_dir(folder) else { return };
+    for path in entries.flatten().map(|entry| entry.path()) {
+        if path.to_string_lossy().ends_with(REMOVED) {
+            drop(fs::remove_file(path));
+        }
     }
 }

@@ -16,7 +16,8 @@ use crate::lease::random_number;
 /// An eviction compares at least this many files.
 const SAMPLE: usize = 1024;
 
-/// It removes one of this many parts of them, by their number or by their bytes, whichever is less.
+/// An eviction removes one of this many parts of the compared files, by their number or by their bytes,
+/// whichever is less.
 const PARTS: u8 = 8;
 
 /// A file as it was seen without the lock.
@@ -55,16 +56,22 @@ impl Values {
 
     /// Removes the least useful files of some subfolders, unless `needed` bytes fit by then.
     pub(super) async fn evict(&self, needed: u64) -> io::Result<()> {
+        // Each lock of this function lasts for one statement.
         let before = self.update_usage(&self.lock.lock().await?, |usage| usage.clone())?;
+        // A random start spreads the evictions over all subfolders.
         let first = usize::from(random_number().to_le_bytes()[0]);
-        let (mut candidates, mut counted) = (Vec::new(), Vec::new());
+        let mut candidates = Vec::new();
+        let mut counted = Vec::new();
         while candidates.len() < SAMPLE && counted.len() < SUBFOLDERS {
-            let (subfolder, known) = ((first + counted.len()) % SUBFOLDERS, candidates.len());
+            let subfolder = (first + counted.len()) % SUBFOLDERS;
+            let known = candidates.len();
             self.visit(subfolder, HEAD as u64, &mut |candidate, _| candidates.push(candidate))?;
             counted.push((subfolder, bytes_of(&candidates[known..])));
         }
         candidates.sort_by_key(|candidate| (candidate.is_alive, candidate.used));
         self.update_usage(&self.lock.lock().await?, |usage| {
+            // A killed process leaves a count too high, so the bytes that were just seen replace it. If the
+            // count has changed meanwhile, somebody has written, and those bytes are outdated.
             for (subfolder, bytes) in counted {
                 if usage.0[subfolder] == before.0[subfolder] {
                     usage.0[subfolder] = bytes;
@@ -81,7 +88,7 @@ impl Values {
         })?
     }
 
-    /// Hold the lock.
+    /// Removes the files, and subtracts their present sizes from `usage`. The caller must hold the lock.
     pub(super) fn remove_all(&self, candidates: &[Candidate], usage: &mut Usage) -> io::Result<()> {
         for Candidate { subfolder, path, .. } in candidates {
             // Another process may have removed or rewritten it.
@@ -93,11 +100,15 @@ impl Values {
     }
 }
 
-/// By bytes alone, one large value would make all small ones go, and then go itself.
+/// The first eighth of the files, or fewer if they have an eighth of the bytes.
+///
+/// By bytes alone, one large value would make all small ones before it go, and then go itself.
 fn first_part(candidates: &[Candidate]) -> &[Candidate] {
-    let (mut wanted, mut count) = (bytes_of(candidates).div_ceil(PARTS.into()), 0);
-    while wanted > 0 && count < candidates.len().div_ceil(PARTS.into()) {
-        wanted = wanted.saturating_sub(candidates[count].bytes);
+    let most_files = candidates.len().div_ceil(PARTS.into());
+    let mut wanted_bytes = bytes_of(candidates).div_ceil(PARTS.into());
+    let mut count = 0;
+    while wanted_bytes > 0 && count < most_files {
+        wanted_bytes = wanted_bytes.saturating_sub(candidates[count].bytes);
         count += 1;
     }
     &candidates[..count]

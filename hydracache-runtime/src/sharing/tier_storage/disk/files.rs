@@ -15,7 +15,7 @@ use crate::lease::{NearCopies, NearLease};
 
 const TAG: &str = "CACHEDIR.TAG";
 
-/// They keep the folder out of git and out of backups, see <https://bford.info/cachedir/>.
+/// These files keep the folder out of git and out of backups, see <https://bford.info/cachedir/>.
 const NOTICES: [(&str, &str); 2] = [
     (".gitignore", "*\n"),
     (TAG, "Signature: 8a477f597d28d172789f06886806bc55\n# A cache of HydraCache. It can be deleted.\n"),
@@ -34,7 +34,7 @@ pub(super) struct Files {
     is_synced: AtomicBool,
 }
 
-/// All that it takes to open them.
+/// All that it takes to open the files of a folder.
 pub(super) struct Opener<'a> {
     pub(super) path: &'a Path,
     pub(super) max_bytes: u64,
@@ -49,13 +49,16 @@ pub(super) fn overhead(table: u64) -> u64 {
     table + table.min(MAX_CHANGES_BYTES) + (SUBFOLDERS as u64 + 8) * BLOCK
 }
 
-/// Whether somebody is deleting the folder, and may have to wait until its files are closed. Windows can keep
-/// open files in their places, so one that is never open tells it.
+/// Whether somebody is deleting the folder, and may have to wait until its files are closed.
+///
+/// Windows can keep open files in their places, so they do not show a deletion. The tag file does, because it
+/// is never kept open.
 pub(super) fn is_being_deleted(root: &Root) -> bool {
     cfg!(windows) && !root.path.join(TAG).exists()
 }
 
 impl Files {
+    /// Writes the table of markers to the disk. The first call also syncs the folder, which has its name.
     pub(super) fn sync(&self) -> io::Result<()> {
         if !self.is_synced.load(Ordering::Acquire) {
             self.root.sync()?;
@@ -66,11 +69,13 @@ impl Files {
 }
 
 impl Opener<'_> {
-    /// `None` if the folder or its table would have to be created. It never waits.
+    /// Opens the files without waiting for the lock. `None` if the folder or its table would have to be
+    /// created.
     pub(super) fn existing(&self) -> io::Result<Option<Files>> {
         let Some(root) = if_present(Root::open(self.path))? else { return Ok(None) };
         let Some(markers) = self.usable_table(&root)? else { return Ok(None) };
-        self.with(FolderLock::open(&root)?, root, markers).map(Some)
+        let lock = FolderLock::open(&root)?;
+        self.open_the_rest(lock, root, markers).map(Some)
     }
 
     pub(super) async fn existing_or_new(&self) -> io::Result<Files> {
@@ -80,23 +85,28 @@ impl Opener<'_> {
         let root = Root::create(self.path)?;
         let lock = FolderLock::open(&root)?;
         let markers = self.new_table(&root, &lock.lock().await?)?;
-        self.with(lock, root, markers)
+        self.open_the_rest(lock, root, markers)
     }
 
-    fn with(&self, lock: FolderLock, root: Root, markers: Markers) -> io::Result<Files> {
+    /// Opens the files besides the table and the lock, under a new lease.
+    fn open_the_rest(&self, lock: FolderLock, root: Root, markers: Markers) -> io::Result<Files> {
+        // The folder is used again. Without its tag file, the watching thread would close it at once.
         if is_being_deleted(&root) {
             write_notices(&root)?;
         }
         let changes = Changes::open(&root, markers.bytes().min(MAX_CHANGES_BYTES), self.was_open)?;
-        let (root, limit) =
-            (Arc::new(root), self.max_bytes - overhead(markers.bytes()) - markers.pins.bytes());
+        let root = Arc::new(root);
+        let limit = self.max_bytes - overhead(markers.bytes()) - markers.pins.bytes();
         let values = Values::new(Arc::clone(&root), lock, limit, Arc::clone(self.problems));
         Ok(Files { root, markers, changes, values, lease: self.near.lease(), is_synced: false.into() })
     }
 
-    /// `None` also for the table of a much larger `max_bytes`, which would leave no room for values.
+    /// `None` if the table is missing or damaged, or if it was made for a much larger `max_bytes` and would
+    /// leave too little room for values.
     fn usable_table(&self, root: &Root) -> io::Result<Option<Markers>> {
-        Ok(Markers::open(root, self.max_bytes)?.filter(|table| overhead(table.bytes()) <= self.max_bytes / 2))
+        let Some(table) = Markers::open(root, self.max_bytes)? else { return Ok(None) };
+        let leaves_room = overhead(table.bytes()) <= self.max_bytes / 2;
+        Ok(if leaves_room { Some(table) } else { None })
     }
 
     /// Creates the table, unless another process was faster.
@@ -115,7 +125,9 @@ impl Opener<'_> {
 }
 
 fn write_notices(root: &Root) -> io::Result<()> {
-    NOTICES.iter().try_for_each(|(name, text)| {
-        write_at(&NamedFile::open_or_create(root, name, Access::Write)?.file, text.as_bytes(), 0)
-    })
+    for (name, text) in NOTICES {
+        let notice = NamedFile::open_or_create(root, name, Access::Write)?;
+        write_at(&notice.file, text.as_bytes(), 0)?;
+    }
+    Ok(())
 }

@@ -32,7 +32,8 @@ pub struct DiskUsage {
 
 impl DiskUsage {
     pub(super) fn add(&mut self, bytes: u64) {
-        (self.entries, self.bytes) = (self.entries + 1, self.bytes.saturating_add(bytes));
+        self.entries += 1;
+        self.bytes = self.bytes.saturating_add(bytes);
     }
 }
 
@@ -55,9 +56,11 @@ impl fmt::Display for DiskUsage {
     }
 }
 
+/// A size with one decimal, in the largest unit that it fills, and at least in KiB.
 fn size(bytes: u64) -> String {
     let (unit, shift) =
         [("GiB", 30), ("MiB", 20)].into_iter().find(|(_, shift)| bytes >> shift > 0).unwrap_or(("KiB", 10));
+    // Halving the twentieths rounds to the nearest tenth.
     let tenths = ((u128::from(bytes) * 20) >> shift).div_ceil(2);
     format!("{}.{} {unit}", tenths / 10, tenths % 10)
 }

@@ -194,6 +194,7 @@ impl Tier for DiskTier {
     }
 
     fn start(&self, near: NearCopies) -> CacheResult<()> {
+        // A lease is renewed several times before it would end.
         let pause = WATCH_EVERY.min(near.lease_length() / 4);
         let folder = Arc::new(Folder::new(&self.path, self.max_bytes, near));
         self.folder.set(Arc::clone(&folder)).map_err(|_| {
@@ -203,10 +204,12 @@ impl Tier for DiskTier {
             )
         })?;
         folder.open_early();
-        let (watched, problems) = (Arc::downgrade(&folder), Arc::clone(&folder.problems));
+        // The thread holds the folder weakly, so that it ends when the tier is dropped.
+        let watched = Arc::downgrade(&folder);
+        let problems = Arc::clone(&folder.problems);
         folder.near.after_standby(move || {
             let thread = thread::Builder::new().name("hydracache-disk".into());
-            // Without it no lease is renewed, so copies are compared with the folder instead.
+            // Without the thread no lease is renewed, so copies are compared with the folder instead.
             if let Err(error) = thread.spawn(move || watch(&watched, pause)) {
                 problems.add(&format_args!("no thread watches it: {error}; raise the limit on threads"));
             }

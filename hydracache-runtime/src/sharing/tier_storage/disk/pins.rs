@@ -51,10 +51,11 @@ pub(super) struct Bucket<'a> {
 }
 
 impl Pins {
-    /// A new file has about five pins for each value that fits.
+    /// Opens or creates the file. A new one has about five pins for each value that fits.
     pub(super) fn open(root: &Root, max_bytes: u64) -> io::Result<Self> {
         let named = NamedFile::open_or_create(root, FILE, Access::Write)?;
         let mut bytes = named.file.metadata()?.len();
+        // The file is new, or was made for a much larger `max_bytes`. Changing its length only loses pins.
         if bytes == 0 || bytes > max_bytes / 4 {
             bytes = (max_bytes / 32).min(LARGEST).min(longest_file());
             drop(set_length(&named.file, bytes));
@@ -73,7 +74,8 @@ impl Pins {
     /// The bucket of the slot at this offset of the table, which holds `slot`.
     pub(super) fn bucket(&self, in_table: u64, slot: Slot) -> Bucket<'_> {
         let number = xxh3_64(&in_table.to_le_bytes()).checked_rem(self.bytes / BUCKET as u64);
-        let (offset, mut bytes) = (number.map(|number| number * BUCKET as u64), [0; BUCKET]);
+        let offset = number.map(|number| number * BUCKET as u64);
+        let mut bytes = [0; BUCKET];
         if let Some(offset) = offset {
             drop(read_at(&self.named.file, &mut bytes, offset));
         }
@@ -85,6 +87,7 @@ fn checksum(pin: &Pin, slot: &Slot) -> [u8; 8] {
     xxh3_64_with_seed(&pin[..SIGNED], xxh3_64(slot)).to_le_bytes()
 }
 
+/// Whether a pin was signed for this state of a slot. Pins of other slots and of earlier states were not.
 fn holds(pin: &Pin, slot: &Slot) -> bool {
     *pin != [0; PIN] && pin[SIGNED..] == checksum(pin, slot)
 }
@@ -105,8 +108,8 @@ impl Bucket<'_> {
 
     /// What the slot held when the name was pinned.
     pub(super) fn pinned(&self, id: Id) -> Option<Slot> {
-        let (pin, mut earlier) =
-            (self.all().find(|pin| pin.starts_with(&id) && holds(pin, &self.slot))?, self.slot);
+        let pin = self.all().find(|pin| pin.starts_with(&id) && holds(pin, &self.slot))?;
+        let mut earlier = self.slot;
         earlier[..HEAD].copy_from_slice(&pin[ID..SIGNED]);
         Some(earlier)
     }
@@ -121,6 +124,7 @@ impl Bucket<'_> {
         let own = self.all().position(|pin| pin.starts_with(&id));
         let free = own.or_else(|| self.all().position(|pin| *pin == [0; PIN])).unwrap_or(BUCKET / PIN - 1);
         let pins = self.bytes.as_chunks_mut::<PIN>().0;
+        // The place that is given up moves to the front, so the pins stay in the order of their age.
         pins[..=free].rotate_right(1);
         pins[0][..ID].copy_from_slice(&id);
         pins[0][ID..SIGNED].copy_from_slice(&self.slot[..HEAD]);
@@ -139,7 +143,8 @@ impl Bucket<'_> {
         self.slot = next;
     }
 
-    /// Hold the lock since the bucket was read, or the pins of another writer are lost.
+    /// Writes the bucket back. The caller must have held the lock since the bucket was read, or the pins of
+    /// another writer are lost.
     pub(super) fn write(&self) {
         if let Some(offset) = self.offset {
             drop(write_at(&self.pins.named.file, &self.bytes, offset));

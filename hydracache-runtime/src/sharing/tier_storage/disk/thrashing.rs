@@ -29,6 +29,7 @@ impl Thrashing {
         Self { opened: SystemTime::now(), evicted: HashSet::new(), reloads: 0, hits: 0, misses: 0 }
     }
 
+    /// Remembers an evicted file, if this run has not used it.
     pub(super) fn record_eviction(&mut self, file: &Path, last_used: SystemTime) {
         if last_used < self.opened && self.evicted.len() + self.reloads < REMEMBERED {
             self.evicted.insert(file.to_owned());
@@ -44,6 +45,9 @@ impl Thrashing {
         self.misses += 1;
         let is_reload = self.evicted.remove(file);
         self.reloads += usize::from(is_reload);
-        is_reload && self.reloads >= self.evicted.len().max(FEWEST_RELOADS) && self.misses > 2 * self.hits
+        // At least half of the evicted files were needed again, and more than two thirds of the reads miss.
+        let are_many_reloaded = self.reloads >= self.evicted.len().max(FEWEST_RELOADS);
+        let mostly_misses = self.misses > 2 * self.hits;
+        is_reload && are_many_reloaded && mostly_misses
     }
 }

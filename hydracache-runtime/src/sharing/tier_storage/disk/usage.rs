@@ -23,6 +23,7 @@ pub(super) const SUBFOLDERS: usize = 64;
 const LONGEST_WAIT: Duration = Duration::from_secs(2);
 const LEAST_REFUSALS: u32 = 150;
 
+/// How often [`FolderLock::lock_soon`] tries.
 const QUICK_ATTEMPTS: u32 = 1_000;
 
 /// The counts, and their checksum.
@@ -32,7 +33,8 @@ const BYTES: usize = 8 * SUBFOLDERS + 8;
 pub(super) struct Usage(pub(super) [u64; SUBFOLDERS]);
 
 impl Usage {
-    /// Without the lock, for reports. `None` if the file is missing, damaged or being written.
+    /// Reads the counts without the lock, for estimates. `None` if the file is missing, damaged or being
+    /// written.
     pub(super) fn peek(folder: &Path) -> Option<Self> {
         let mut bytes = [0; BYTES];
         read_at(&fs::File::open(folder.join(FILE)).ok()?, &mut bytes, 0).ok()?;
@@ -41,8 +43,10 @@ impl Usage {
 
     fn parse(bytes: &[u8; BYTES]) -> Option<Self> {
         let (counts, checksum) = bytes.split_last_chunk()?;
-        let usage = Self(std::array::from_fn(|at| u64::from_le_bytes(counts.as_chunks().0[at])));
-        (xxh3_64(counts) == u64::from_le_bytes(*checksum)).then_some(usage)
+        if xxh3_64(counts) != u64::from_le_bytes(*checksum) {
+            return None;
+        }
+        Some(Self(std::array::from_fn(|at| u64::from_le_bytes(counts.as_chunks().0[at]))))
     }
 
     pub(super) fn total(&self) -> u64 {
@@ -67,6 +71,14 @@ pub(super) struct FolderLock {
     is_stuck: AtomicBool,
 }
 
+/// The outcome of one attempt to take the lock.
+enum Attempt<'a> {
+    Taken(Locked<'a>),
+    HeldByThread,
+    HeldByProcess,
+    Failed(io::Error),
+}
+
 impl FolderLock {
     pub(super) fn open(root: &Root) -> io::Result<Self> {
         let named = NamedFile::open_or_create(root, FILE, Access::Write)?;
@@ -83,44 +95,65 @@ impl FolderLock {
         self.opened_by == process_id() && self.named.length_in_place().is_some()
     }
 
-    /// Only the wait for another process is limited, because that one may be stopped.
+    /// Waits for the lock. Only the wait for another process is limited, because that one may be stopped.
     pub(super) async fn lock(&self) -> io::Result<Locked<'_>> {
-        let (mut refusals, mut since) = (0, None);
-        retry(|| match self.try_lock()? {
-            Err(TryLockError::WouldBlock) => {
+        let mut refusals = 0;
+        let mut since = None;
+        retry(|| match self.try_lock() {
+            Attempt::Taken(locked) => Some(Ok(locked)),
+            Attempt::Failed(error) => Some(Err(error)),
+            Attempt::HeldByThread => None,
+            Attempt::HeldByProcess => {
                 refusals += 1;
-                let is_long = since.get_or_insert_with(Instant::now).elapsed() > LONGEST_WAIT;
-                ((is_long && refusals > LEAST_REFUSALS) || self.is_stuck.load(Ordering::Relaxed)).then(|| {
-                    self.is_stuck.store(true, Ordering::Relaxed);
-                    Err(io::Error::new(
-                        io::ErrorKind::TimedOut,
-                        "another process holds the lock of the folder; resume or end that process",
-                    ))
-                })
+                let waited = since.get_or_insert_with(Instant::now).elapsed();
+                let has_waited_enough = waited > LONGEST_WAIT && refusals > LEAST_REFUSALS;
+                // After one caller has given up, the others do so at once. So a stopped process delays only
+                // the first store.
+                let gives_up = has_waited_enough || self.is_stuck.load(Ordering::Relaxed);
+                if !gives_up {
+                    return None;
+                }
+                self.is_stuck.store(true, Ordering::Relaxed);
+                Some(Err(io::Error::new(
+                    io::ErrorKind::TimedOut,
+                    "another process holds the lock of the folder; resume or end that process",
+                )))
             }
-            result => Some(result.map_err(io::Error::from)),
         })
         .await
     }
 
     /// The lock, unless somebody else keeps it for longer than a write takes.
     pub(super) fn lock_soon(&self) -> Option<Locked<'_>> {
-        (0..QUICK_ATTEMPTS).find_map(|_| {
-            self.try_lock().and_then(Result::ok).or_else(|| {
-                std::thread::yield_now();
-                None
-            })
-        })
+        for _ in 0..QUICK_ATTEMPTS {
+            if let Attempt::Taken(locked) = self.try_lock() {
+                return Some(locked);
+            }
+            std::thread::yield_now();
+        }
+        None
     }
 
-    /// `None` if another thread of this process has it.
-    fn try_lock(&self) -> Option<Result<Locked<'_>, TryLockError>> {
-        if self.is_held.swap(true, Ordering::Acquire) {
-            return None;
+    /// Takes the flag, which excludes other threads, and then the lock of the file, which excludes other
+    /// processes.
+    fn try_lock(&self) -> Attempt<'_> {
+        let was_held = self.is_held.swap(true, Ordering::Acquire);
+        if was_held {
+            return Attempt::HeldByThread;
         }
-        let result = self.named.file.try_lock().map(|()| Locked(self));
-        if result.is_ok() { &self.is_stuck } else { &self.is_held }.store(false, Ordering::Release);
-        Some(result)
+        match self.named.file.try_lock() {
+            Ok(()) => {
+                self.is_stuck.store(false, Ordering::Release);
+                Attempt::Taken(Locked(self))
+            }
+            Err(error) => {
+                self.is_held.store(false, Ordering::Release);
+                match error {
+                    TryLockError::WouldBlock => Attempt::HeldByProcess,
+                    TryLockError::Error(error) => Attempt::Failed(error),
+                }
+            }
+        }
     }
 }
 
@@ -148,6 +181,7 @@ impl Locked<'_> {
 
 impl Drop for Locked<'_> {
     fn drop(&mut self) {
+        // The file is unlocked first. Otherwise another thread could lock it, and lose that lock here.
         drop(self.0.named.file.unlock());
         self.0.is_held.store(false, Ordering::Release);
     }

@@ -44,7 +44,7 @@ impl Lifetime {
         Self { written, expires: written.saturating_add(micros(ttl)) }
     }
 
-    /// Reads it from the beginning of a file, without the checksum.
+    /// Reads the times from the beginning of a file. The checksum is not checked.
     pub(super) fn of_head(head: &[u8]) -> Option<Self> {
         let (written, rest) = head.strip_prefix(MAGIC)?.get(8..)?.split_first_chunk()?;
         Some(Self {
@@ -56,7 +56,8 @@ impl Lifetime {
     /// `None` after the expiry, and for a file from the future: the clock was wrong then, or is now.
     pub(super) fn remaining(self) -> Option<Duration> {
         let now = now();
-        (self.written..self.expires).contains(&now).then(|| Duration::from_micros(self.expires - now))
+        let is_alive = (self.written..self.expires).contains(&now);
+        if is_alive { Some(Duration::from_micros(self.expires - now)) } else { None }
     }
 }
 
@@ -71,6 +72,7 @@ impl ValueFile {
         let Lifetime { written, expires } = self.lifetime;
         let length = u32::try_from(name.len()).expect("names are short").to_le_bytes();
         let times = [written, expires].map(u64::to_le_bytes);
+        // The eight zeros keep the place of the checksum.
         let mut bytes =
             [&MAGIC[..], &[0; 8], times.as_flattened(), &length, name.as_bytes(), &self.record].concat();
         let checksum = xxh3_64(&bytes[CHECKED..]);
@@ -78,7 +80,7 @@ impl ValueFile {
         bytes
     }
 
-    /// The name in the beginning of a file, and what follows it, without the checksum.
+    /// The name in the beginning of a file, and the bytes after it. The checksum is not checked.
     pub(super) fn name_in(bytes: &[u8]) -> Option<(&str, &[u8])> {
         let (length, rest) = bytes.get(HEAD..)?.split_first_chunk()?;
         let (name, record) = rest.split_at_checked(usize::try_from(u32::from_le_bytes(*length)).ok()?)?;
@@ -90,6 +92,9 @@ impl ValueFile {
         let (checksum, checked) = bytes.strip_prefix(MAGIC)?.split_first_chunk()?;
         let (found, record) = Self::name_in(bytes)?;
         let is_intact = found == name && xxh3_64(checked) == u64::from_le_bytes(*checksum);
-        is_intact.then_some(Self { lifetime: Lifetime::of_head(bytes)?, record: bytes.slice_ref(record) })
+        if !is_intact {
+            return None;
+        }
+        Some(Self { lifetime: Lifetime::of_head(bytes)?, record: bytes.slice_ref(record) })
     }
 }

@@ -71,7 +71,8 @@ pub(super) fn on_disk(length: u64) -> u64 {
 }
 
 impl Present {
-    /// Opens it as far as this user may.
+    /// Opens a file as far as this user may: with `access`, or only to read, or not at all. Even then its
+    /// size is known, so it can be counted and replaced. `None` if there is no file.
     pub(super) fn open(path: &Path, access: Access) -> io::Result<Option<Self>> {
         let (metadata, file) = match if_present(open(path, access)) {
             Ok(None) => return Ok(None),
@@ -92,7 +93,7 @@ impl Present {
         read_at(file, &mut bytes, 0).map(|_| bytes)
     }
 
-    /// `None` if it is damaged.
+    /// `None` if the file is damaged. One that is longer than `limit` is not even read.
     fn read(&self, name: &str, limit: u64) -> io::Result<Option<ValueFile>> {
         if self.length > limit {
             return Ok(None);
@@ -119,6 +120,7 @@ impl Values {
         self.path.join(format!("{number:02x}"))
     }
 
+    /// The number of the subfolder of a value, and the path of its file.
     fn place_of(&self, name: &str) -> (usize, PathBuf) {
         let hash = xxh3_128(name.as_bytes());
         let number = usize::from(hash.to_le_bytes()[0]) % SUBFOLDERS;
@@ -128,20 +130,27 @@ impl Values {
     pub(super) async fn read(&self, name: &str) -> io::Result<Found> {
         let (_, path) = self.place_of(name);
         match self.read_file(&path, name)? {
-            Found::Damaged => self.lock.lock().await.and_then(|_locked| self.read_file(&path, name)),
+            Found::Damaged => {
+                // The read may have met a write. Under the lock, the file is complete or really damaged.
+                let _locked = self.lock.lock().await?;
+                self.read_file(&path, name)
+            }
             found => Ok(found),
         }
     }
 
+    /// Reads a value, and records its use in the time of its file if that is worth a further system call.
     fn read_file(&self, path: &Path, name: &str) -> io::Result<Found> {
         let Some(present) = Present::open(path, Access::Read)? else { return Ok(Found::Nothing) };
         let Some(value) = present.read(name, self.limit)? else { return Ok(Found::Damaged) };
-        if self.is_half_full.load(Ordering::Relaxed)
+        let marks_use = self.is_half_full.load(Ordering::Relaxed)
             || present.length >= MARK_USE_FROM
-            || present.used.elapsed().is_ok_and(|unused| unused > MARK_USE_AFTER)
-        {
-            // Without it, the value is only evicted earlier.
-            drop(present.file.map(|file| file.set_modified(SystemTime::now())));
+            || present.used.elapsed().is_ok_and(|unused| unused > MARK_USE_AFTER);
+        if marks_use {
+            if let Some(file) = present.file {
+                // If this fails, the value is only evicted earlier.
+                drop(file.set_modified(SystemTime::now()));
+            }
             self.thrashing.lock().record_hit();
         }
         Ok(Found::Value(value))
@@ -152,8 +161,10 @@ impl Values {
         let length = (HEAD + 4 + name.len() + record.len()) as u64;
         if on_disk(length) > self.limit {
             Some("`max_bytes`")
+        } else if check_length(length).is_err() {
+            Some("`ulimit -f`")
         } else {
-            check_length(length).err().map(|_| "`ulimit -f`")
+            None
         }
     }
 
@@ -171,40 +182,70 @@ impl Values {
         loop {
             let locked = self.lock.lock().await?;
             let present = Present::open(&path, Access::Write)?;
-            let value = present.as_ref().map(|present| present.read(name, self.limit)).transpose()?;
-            if !is_expected(value.flatten().as_ref(), expected) {
+            if !self.holds(present.as_ref(), name, expected)? {
                 return Ok(false);
             }
             let before = present.as_ref().map_or(0, |present| on_disk(present.length));
-            if after > before && !self.reserve(&locked, subfolder, after - before)? {
+            // The count rises before the file grows, so that a kill cannot leave it too low.
+            let has_room = after <= before || self.reserve(&locked, subfolder, after - before)?;
+            if !has_room {
+                // Eviction takes the lock itself. The file may change meanwhile, so it is compared again.
                 drop(locked);
                 self.evict(after - before).await?;
                 continue;
             }
             if before == 0 && after > 0 {
-                self.check_size(&path);
+                self.notice_thrashing(&path);
             }
-            let written = new.as_ref().map_or(Ok(()), |bytes| self.write(&path, present, bytes));
-            let left =
-                if new.is_some() && written.is_ok() { after } else { self.remove(&path).map(|()| 0)? };
-            if left < before.max(after) {
-                self.update_usage(&locked, |usage| usage.resize(subfolder, before.max(after), left))?;
+            let written = match &new {
+                Some(bytes) => self.write(&path, present, bytes),
+                None => {
+                    drop(present);
+                    Ok(())
+                }
+            };
+            // A failed write may have left a part of the file, so that is removed too.
+            let is_stored = new.is_some() && written.is_ok();
+            if !is_stored {
+                self.remove(&path)?;
+            }
+            let counted = before.max(after);
+            let left = if is_stored { after } else { 0 };
+            if left < counted {
+                self.update_usage(&locked, |usage| usage.resize(subfolder, counted, left))?;
             }
             return written.map(|()| true);
         }
     }
 
-    fn check_size(&self, new_file: &Path) {
-        if self.is_half_full.load(Ordering::Relaxed) && self.thrashing.lock().record_new_file(new_file) {
+    /// Whether the file of a value holds the `expected` record. A damaged file counts as none.
+    fn holds(&self, present: Option<&Present>, name: &str, expected: &[u8]) -> io::Result<bool> {
+        let value = match present {
+            Some(present) => present.read(name, self.limit)?,
+            None => None,
+        };
+        Ok(is_expected(value.as_ref(), expected))
+    }
+
+    /// Records a new file, and reports a problem if it shows that the folder is too small.
+    fn notice_thrashing(&self, new_file: &Path) {
+        if !self.is_half_full.load(Ordering::Relaxed) {
+            return;
+        }
+        let is_too_small = self.thrashing.lock().record_new_file(new_file);
+        if is_too_small {
             self.problems.add_too_small(self.limit / on_disk(1));
         }
     }
 
+    /// Overwrites the present file. If there is none that this user can write to, a new one takes its place.
     fn write(&self, path: &Path, present: Option<Present>, bytes: &[u8]) -> io::Result<()> {
         let (file, length) = match present {
             Some(Present { file: Some(file), access: Access::Write, length, .. }) => (file, length),
             unwritable => {
-                unwritable.map_or(Ok(()), |_| self.remove(path))?;
+                if let Some(_unwritable) = unwritable {
+                    self.remove(path)?;
+                }
                 (self.in_own_subfolder(path, || self.root.create_file(path, Access::Write))?, 0)
             }
         };
@@ -212,17 +253,24 @@ impl Values {
         if length > bytes.len() as u64 { file.set_len(bytes.len() as u64) } else { Ok(()) }
     }
 
-    /// Hold the lock.
+    /// Removes the file of a value. The caller must hold the lock, and correct the count.
     pub(super) fn remove(&self, path: &Path) -> io::Result<()> {
         self.in_own_subfolder(path, || remove(path))
     }
 
-    /// Creates or removes a file. Earlier releases left subfolders to root. The owner of the folder can
-    /// neither write to those nor delete them, but can move them out of the way.
+    /// Runs `change`, which creates or removes a file. If a folder on its way refuses that, the folder is
+    /// moved aside, and `change` runs again.
+    ///
+    /// Earlier releases left subfolders to root. The owner of the folder can neither write to those nor
+    /// delete them, but can rename them.
     fn in_own_subfolder<T>(&self, file: &Path, change: impl Fn() -> io::Result<T>) -> io::Result<T> {
-        let move_aside = |folder: &Path| fs::rename(folder, beside(folder, ".foreign")).is_ok();
         change().or_else(|error| {
-            if !(cfg!(unix) && is_refused(&error) && file.ancestors().skip(1).take(2).any(move_aside)) {
+            let may_be_foreign = cfg!(unix) && is_refused(&error);
+            if !may_be_foreign {
+                return Err(error);
+            }
+            let is_moved = move_parent_aside(file);
+            if !is_moved {
                 return Err(error);
             }
             self.problems.add(&"a subfolder of another user was renamed to `*.foreign`; let root delete it");
@@ -230,11 +278,13 @@ impl Values {
         })
     }
 
-    /// Counts bytes that are about to be written, if they fit.
+    /// Counts bytes that are about to be written, if they fit. Returns whether they do.
     fn reserve(&self, locked: &Locked<'_>, subfolder: usize, bytes: u64) -> io::Result<bool> {
         self.update_usage(locked, |usage| {
             let fits = self.fits(usage, bytes);
-            usage.resize(subfolder, 0, if fits { bytes } else { 0 });
+            if fits {
+                usage.resize(subfolder, 0, bytes);
+            }
             fits
         })
     }
@@ -243,13 +293,17 @@ impl Values {
         usage.total().saturating_add(more) <= self.limit
     }
 
-    /// Counts all files first, if the counts are lost.
+    /// Reads the counts, lets `update` change them, and writes them back. If they are lost, all files are
+    /// counted first.
     pub(super) fn update_usage<T>(
         &self,
         locked: &Locked<'_>,
         update: impl FnOnce(&mut Usage) -> T,
     ) -> io::Result<T> {
-        let mut usage = locked.usage()?.map_or_else(|| self.count(), Ok)?;
+        let mut usage = match locked.usage()? {
+            Some(usage) => usage,
+            None => self.count()?,
+        };
         let result = update(&mut usage);
         self.is_half_full.store(usage.total() > self.limit / 2, Ordering::Relaxed);
         locked.set_usage(&usage).map(|()| result)
@@ -267,21 +321,37 @@ impl Values {
 
     /// The files that this tier has made. Others are neither counted nor removed.
     pub(super) fn files_in(&self, subfolder: usize) -> io::Result<impl Iterator<Item = PathBuf> + use<>> {
-        let is_ours = |entry: &fs::DirEntry| {
-            let name = entry.file_name();
-            let hash = name.to_str().and_then(|name| name.strip_suffix(EXTENSION));
-            hash.is_some_and(|hash| hash.len() == 32 && hash.bytes().all(|digit| digit.is_ascii_hexdigit()))
-                && entry.file_type().is_ok_and(|kind| kind.is_file())
-        };
         let entries = match fs::read_dir(self.subfolder(subfolder)) {
             Err(error) if is_refused(&error) => None,
             listed => if_present(listed)?,
         };
-        Ok(entries.into_iter().flatten().flatten().filter(is_ours).map(|entry| entry.path()))
+        let readable = entries.into_iter().flatten().filter_map(Result::ok);
+        Ok(readable.filter(is_value_file).map(|entry| entry.path()))
     }
 }
 
-/// A claim that has expired while its process was suspended can still be replaced by its value.
+/// Whether an entry of a subfolder is a file with the name that `Values::place_of` gives.
+fn is_value_file(entry: &fs::DirEntry) -> bool {
+    let name = entry.file_name();
+    let Some(hash) = name.to_str().and_then(|name| name.strip_suffix(EXTENSION)) else { return false };
+    let is_hash = hash.len() == 32 && hash.bytes().all(|digit| digit.is_ascii_hexdigit());
+    is_hash && entry.file_type().is_ok_and(|kind| kind.is_file())
+}
+
+/// Renames the subfolder of a file, or else the folder `values` above it. Returns whether one was renamed.
+fn move_parent_aside(file: &Path) -> bool {
+    for folder in file.ancestors().skip(1).take(2) {
+        if fs::rename(folder, beside(folder, ".foreign")).is_ok() {
+            return true;
+        }
+    }
+    false
+}
+
+/// The condition of [`Tier::replace`](crate::Tier::replace).
+///
+/// An expired record counts as none, but also still as itself. So a claim that has expired while its process
+/// was suspended can be replaced by its value.
 fn is_expected(present: Option<&ValueFile>, expected: &[u8]) -> bool {
     if expected.is_empty() {
         return present.is_none_or(|value| value.lifetime.remaining().is_none());

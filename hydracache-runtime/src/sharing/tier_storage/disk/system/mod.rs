@@ -38,7 +38,8 @@ pub(super) struct NamedFile {
 }
 
 impl NamedFile {
-    /// `None` if there is none. One that this user cannot open is removed, because every loss is safe.
+    /// `None` if there is no such file. One that this user cannot open is removed, because every loss is
+    /// safe.
     pub(super) fn open(root: &Root, name: &str, access: Access) -> io::Result<Option<Self>> {
         let path = root.path.join(name);
         match open(&path, access) {
@@ -54,6 +55,7 @@ impl NamedFile {
         }
         let path = root.path.join(name);
         match root.create_file(&path, access) {
+            // Another process has created it meanwhile.
             Err(error) if error.kind() == ErrorKind::AlreadyExists => Self::new(open(&path, access)?, path),
             created => Self::new(created?, path),
         }
@@ -66,7 +68,7 @@ impl NamedFile {
     /// The length of the file. `None` if it was removed or replaced.
     pub(super) fn length_in_place(&self) -> Option<u64> {
         let (id, length) = look_at(&self.path).ok()?;
-        (id == self.id).then_some(length)
+        if id == self.id { Some(length) } else { None }
     }
 
     pub(super) fn path(&self) -> &Path {
@@ -81,7 +83,11 @@ pub(super) fn is_absent(error: &io::Error) -> bool {
 
 /// Turns the error for an absent file into `None`.
 pub(super) fn if_present<T>(result: io::Result<T>) -> io::Result<Option<T>> {
-    result.map(Some).or_else(|error| if is_absent(&error) { Ok(None) } else { Err(error) })
+    match result {
+        Ok(found) => Ok(Some(found)),
+        Err(error) if is_absent(&error) => Ok(None),
+        Err(error) => Err(error),
+    }
 }
 
 /// Another name beside this one, which no file has.
@@ -89,7 +95,8 @@ pub(super) fn beside(path: &Path, ending: &str) -> PathBuf {
     path.with_extension(format!("{:016x}{ending}", random_number()))
 }
 
-/// Call it before a file is written up to this length. Unix would kill the process instead of failing.
+/// Fails if a file of this length would exceed `ulimit -f`. Call it before a write, because Unix would kill
+/// the process instead of returning an error.
 pub(super) fn check_length(length: u64) -> io::Result<()> {
     if length <= longest_file() { Ok(()) } else { Err(ErrorKind::FileTooLarge.into()) }
 }
@@ -117,14 +124,23 @@ pub(super) fn erase(_: &File, _: u64, _: u64) -> io::Result<()> {
 
 /// Succeeds if there is no file at the path afterwards.
 pub(super) fn remove(path: &Path) -> io::Result<()> {
-    // A read-only file system refuses also a file that does not exist.
-    let is_gone = || fs::metadata(path).map_or_else(|error| is_absent(&error), |found| !found.is_file());
-    remove_file(path).or_else(|error| if is_absent(&error) || is_gone() { Ok(()) } else { Err(error) })
+    let Err(error) = remove_file(path) else { return Ok(()) };
+    // A read-only file system also refuses to remove a file that does not exist.
+    if is_absent(&error) || has_no_file(path) { Ok(()) } else { Err(error) }
 }
 
-/// Repeats `attempt` until it returns something.
+/// Whether it is certain that no file is at the path.
+fn has_no_file(path: &Path) -> bool {
+    match fs::metadata(path) {
+        Ok(found) => !found.is_file(),
+        Err(error) => is_absent(&error),
+    }
+}
+
+/// Repeats `attempt` until it returns something: at once at first, and then with growing pauses.
 pub(super) async fn retry<T>(mut attempt: impl FnMut() -> Option<T>) -> T {
-    let (mut attempts, mut pause) = (0_u32, FIRST_PAUSE);
+    let mut attempts = 0_u32;
+    let mut pause = FIRST_PAUSE;
     loop {
         if let Some(result) = attempt() {
             return result;

@@ -32,10 +32,12 @@ struct Owner(Option<(u32, u32)>);
 
 impl Owner {
     fn of(folder: &Metadata) -> Self {
-        Self((folder.uid() != 0 && geteuid().is_root()).then(|| (folder.uid(), folder.gid())))
+        let is_root_in_foreign_folder = folder.uid() != 0 && geteuid().is_root();
+        Self(if is_root_in_foreign_folder { Some((folder.uid(), folder.gid())) } else { None })
     }
 
-    /// The root of a container may lack the right. The owner then replaces the file.
+    /// Hands a new file over to the owner. A failure is ignored: the root of a container may lack the right,
+    /// and the owner then replaces the file.
     fn give(self, new: File) -> File {
         if let Some((user, group)) = self.0 {
             drop(fchown(&new, Some(user), Some(group)));
@@ -49,6 +51,7 @@ impl Owner {
         match open() {
             Err(Errno::NOENT) => match mkdirat(parent, name, mode) {
                 Ok(()) => Ok(self.give(open()?)),
+                // Another process has created it meanwhile.
                 Err(Errno::EXIST) => Ok(open()?),
                 Err(error) => Err(error.into()),
             },
@@ -58,10 +61,12 @@ impl Owner {
 }
 
 impl Root {
-    /// Refuses a folder in which anybody may have put values, and closes any other that is not private.
+    /// Opens the folder. One that belongs to another user, or that all users can write to, is refused,
+    /// because its values cannot be trusted. Any other is made private.
     pub fn open(path: &Path) -> io::Result<Self> {
         let named = fs::symlink_metadata(path)?;
         check_owner(&named)?;
+        // A link is followed only if it was just checked, and not if it has replaced the folder since.
         let links = if named.is_symlink() { OFlags::empty() } else { OFlags::NOFOLLOW };
         let folder = File::from(rustix::fs::open(path, FOLDER | links, Mode::empty())?);
         let found = folder.metadata()?;
@@ -88,12 +93,16 @@ impl Root {
     /// Creates a file that does not exist, and the subfolders on its way.
     pub fn create_file(&self, path: &Path, access: Access) -> io::Result<File> {
         let mut parts = path.strip_prefix(&self.path).expect("the file is in the folder").iter();
-        let (name, mut inner) = (parts.next_back().expect("a file has a name"), None);
+        let name = parts.next_back().expect("a file has a name");
+        let mut inner = None;
         for part in parts {
-            inner = Some(self.owner.subfolder(inner.as_ref().unwrap_or(&self.folder), part, Mode::RWXU)?);
+            let parent = inner.as_ref().unwrap_or(&self.folder);
+            inner = Some(self.owner.subfolder(parent, part, Mode::RWXU)?);
         }
-        let (flags, mode) = (flags(access) | OFlags::CREATE | OFlags::EXCL, Mode::RUSR | Mode::WUSR);
-        Ok(self.owner.give(openat(inner.as_ref().unwrap_or(&self.folder), name, flags, mode)?.into()))
+        let parent = inner.as_ref().unwrap_or(&self.folder);
+        let flags = flags(access) | OFlags::CREATE | OFlags::EXCL;
+        let file = openat(parent, name, flags, Mode::RUSR | Mode::WUSR)?;
+        Ok(self.owner.give(file.into()))
     }
 
     pub fn sync(&self) -> io::Result<()> {
@@ -101,8 +110,10 @@ impl Root {
     }
 }
 
+/// Refuses what belongs to another user. Root may use any folder, and anybody may follow a link of root.
 fn check_owner(found: &Metadata) -> io::Result<()> {
-    let (user, owner) = (geteuid(), found.uid());
+    let user = geteuid();
+    let owner = found.uid();
     if user.is_root() || user.as_raw() == owner || (found.is_symlink() && owner == 0) {
         return Ok(());
     }
@@ -115,6 +126,7 @@ fn refusal(why: &str) -> io::Error {
     io::Error::new(ErrorKind::PermissionDenied, why)
 }
 
+/// Opens a folder, and creates it and its parents if they are missing. Only the folder itself gets `mode`.
 /// What root creates belongs to the owner of its parent.
 fn open_or_create_folder(path: &Path, mode: Mode) -> io::Result<File> {
     match (rustix::fs::open(path, FOLDER, Mode::empty()), path.parent().zip(path.iter().next_back())) {
@@ -126,7 +138,8 @@ fn open_or_create_folder(path: &Path, mode: Mode) -> io::Result<File> {
     }
 }
 
-/// They refuse a link, whose target would be a file of somebody else, and do not wait for a pipe.
+/// The flags to open a file. They refuse a link, whose target would be a file of somebody else, and do not
+/// wait for a pipe.
 fn flags(access: Access) -> OFlags {
     let own = match access {
         Access::Read => OFlags::RDONLY,
@@ -165,6 +178,7 @@ pub(super) fn id_of(file: &File) -> io::Result<FileId> {
     file.metadata().map(|found| (found.dev(), found.ino()))
 }
 
+/// The id and the length of the file that is at the path now.
 pub(super) fn look_at(path: &Path) -> io::Result<(FileId, u64)> {
     fs::metadata(path).map(|found| ((found.dev(), found.ino()), found.len()))
 }

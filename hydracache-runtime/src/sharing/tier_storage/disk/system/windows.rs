@@ -71,7 +71,7 @@ pub fn longest_file() -> u64 {
     u64::MAX
 }
 
-/// `std` cannot open a folder here.
+/// Does nothing, because `std` cannot open a folder on Windows.
 pub fn sync_folder(_: &Path) -> io::Result<()> {
     Ok(())
 }
@@ -82,6 +82,7 @@ pub(super) fn id_of(file: &File) -> io::Result<FileId> {
     FileId::from_file(file.try_clone()?)
 }
 
+/// The id and the length of the file that is at the path now.
 pub(super) fn look_at(path: &Path) -> io::Result<(FileId, u64)> {
     let file = File::open(path)?;
     let length = file.metadata()?.len();
