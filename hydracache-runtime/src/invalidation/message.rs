@@ -60,7 +60,7 @@ impl CacheInvalidation {
         }
     }
 
-    /// The same by value.
+    /// As [`each`](Self::each), by value.
     pub(crate) fn into_each(self) -> impl Iterator<Item = Self> {
         let (all, alone) = match self {
             Self::Batch(all) => (all, None),
@@ -69,7 +69,7 @@ impl CacheInvalidation {
         all.into_iter().chain(alone)
     }
 
-    /// The number of invalidations, for counters.
+    /// The number of invalidations, for counters. Those that the cache has added itself are left out.
     pub(crate) fn count(&self) -> u64 {
         self.each().iter().filter(|one| !one.is_internal()).count() as u64
     }
@@ -168,6 +168,7 @@ impl CacheInvalidationMessage {
         match &mut self.invalidation {
             CacheInvalidation::Batch(all) => all.push(more),
             alone => {
+                // `Flush` only fills the place until the next line.
                 let first = mem::replace(alone, CacheInvalidation::Flush);
                 *alone = CacheInvalidation::Batch(vec![first, more]);
             }

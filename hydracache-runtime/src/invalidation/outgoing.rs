@@ -32,24 +32,36 @@ impl CacheInvalidation {
         }
     }
 
-    /// What else an invalidation of a caller means. Its key may be a stored form, or a key that imitates one.
+    /// The second meaning of a caller's key that looks like the stored form of a long key. `None` for others.
+    ///
+    /// The caller may mean that long key, or a key that only imitates the form and is itself stored under
+    /// another one. This returns the invalidation of the imitation.
     pub(crate) fn of_imitation(&self) -> Option<Self> {
-        let own = |key| stored::looks_stored(key).then(|| stored::of_caller(key).into_owned());
         match self {
-            Self::Key(key) => own(key).map(Self::Key),
-            Self::Expire(key) => own(key).map(Self::Expire),
+            Self::Key(key) => stored_imitation(key).map(Self::Key),
+            Self::Expire(key) => stored_imitation(key).map(Self::Expire),
             _ => None,
         }
     }
 }
 
+/// The form in which a key is stored if it imitates a stored form. `None` if it does not.
+fn stored_imitation(key: &str) -> Option<String> {
+    if stored::looks_stored(key) { Some(stored::of_caller(key).into_owned()) } else { None }
+}
+
+/// An invalidation of this `kind` for the stored form of `text`, without time zones. `None` if the text stays
+/// as it is: it has that form already, or is no valid key.
 fn with_key(text: &str, kind: fn(String) -> CacheInvalidation) -> Option<CacheInvalidation> {
-    check_key(text, Writer::Cache).ok()?;
+    if check_key(text, Writer::Cache).is_err() {
+        return None;
+    }
     let stored = stored::of(text);
     let instants = without_zones(&stored);
     if instants.len() > STORED_KEY_BYTES {
-        // Only the digits of its version make it too long, so it has no shorter form.
+        // Only the digits of its version make the key too long, so it has no shorter form. The whole function
+        // is invalidated instead.
         return instants.split(':').next().map(|function| CacheInvalidation::Prefix(function.to_owned()));
     }
-    (instants != text).then(|| kind(Cow::into_owned(instants)))
+    if instants == text { None } else { Some(kind(Cow::into_owned(instants))) }
 }

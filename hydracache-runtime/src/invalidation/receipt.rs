@@ -44,6 +44,7 @@ const LONGEST_STANDSTILL: Duration = Duration::from_secs(10);
 #[derive(Debug)]
 #[must_use = "the write is done in this process; `.await` it to learn whether it was published, or call `.fire()` to ignore the result"]
 pub struct WriteReceipt<T = ()> {
+    /// The result in this process. `None` only after the future has returned it.
     local: Option<CacheResult<T>>,
     /// One for each cache that publishes it.
     published: SmallVec<[Ticket; 1]>,
@@ -63,7 +64,7 @@ impl<T> WriteReceipt<T> {
         self.published.last().cloned()
     }
 
-    /// For the write of one cache.
+    /// The result in this process, and the ticket. Only for the write of one cache: other tickets are lost.
     pub(crate) fn into_parts(mut self) -> (CacheResult<T>, Option<Ticket>) {
         let ticket = self.published.pop();
         (self.local(), ticket)
@@ -81,7 +82,8 @@ impl<T> WriteReceipt<T> {
             (_, later) => later,
         };
         for ticket in later.published {
-            let (publisher, generation) = (ticket.position().publisher(), ticket.position().generation());
+            let publisher = ticket.position().publisher();
+            let generation = ticket.position().generation();
             self.published.retain(|earlier| {
                 (earlier.position().publisher(), earlier.position().generation()) != (publisher, generation)
             });
@@ -90,7 +92,8 @@ impl<T> WriteReceipt<T> {
         Self { local, published: self.published }
     }
 
-    /// See [`publish_too`](crate::db_support::publish_too).
+    /// Runs a further publication, and makes the receipt wait for it too. See
+    /// [`publish_too`](crate::db_support::publish_too).
     pub(crate) fn publish_too(
         mut self,
         publish: impl Future<Output = CacheResult<()>> + Send + 'static,
@@ -103,6 +106,7 @@ impl<T> WriteReceipt<T> {
         };
         let position = self.published.last().map(|ticket| ticket.position().clone());
         let (ticket, resolver) = ticket(position.unwrap_or_else(|| CachePosition::new("", 0, 0)));
+        // A task runs it, because the invalidation must be published even if the receipt is dropped.
         runtime.spawn(async move {
             resolver.finish(publish.await.map_err(|error| {
                 tracing::warn!(%error, "an invalidation could not be published to other processes");
@@ -112,7 +116,8 @@ impl<T> WriteReceipt<T> {
                 Error::new(ErrorKind::NotConfirmed, message)
             }));
         });
-        // Last, so that its error comes first: unlike that of a bus, it is not retried.
+        // Tickets are awaited from the last one on, and the first error is returned. This error must win,
+        // because it is not retried, unlike that of a bus.
         self.published.push(ticket.needing(only_thread_of_runtime()));
         self
     }
@@ -160,6 +165,7 @@ impl<T: Unpin> WriteReceipt<T> {
         let Some(position) = self.published.last().map(|ticket| ticket.position().clone()) else {
             return self.local();
         };
+        // `None` means that the wait was given up, because it keeps the publication from running.
         let waited = if self.published.iter().any(Ticket::needs_this_thread) {
             None
         } else if only_thread_of_runtime().is_some() {
@@ -167,13 +173,15 @@ impl<T: Unpin> WriteReceipt<T> {
         } else {
             Some(block_on(&mut self))
         };
-        waited.unwrap_or_else(|| {
-            let cause = "this call blocks the only thread of a tokio runtime that publishing may need; call it in \
-                         `spawn_blocking`, or make it async";
-            self.published.iter().for_each(Ticket::count_unconfirmed);
-            tracing::warn!("an invalidation is not confirmed, because {cause}");
-            self.local().and(Err(Error::not_confirmed(position, &cause)))
-        })
+        if let Some(result) = waited {
+            return result;
+        }
+        let cause = "this call blocks the only thread of a tokio runtime that publishing may need; call it in \
+                     `spawn_blocking`, or make it async";
+        self.published.iter().for_each(Ticket::count_unconfirmed);
+        tracing::warn!("an invalidation is not confirmed, because {cause}");
+        // An error of the write itself comes first.
+        self.local().and(Err(Error::not_confirmed(position, &cause)))
     }
 }
 
@@ -183,9 +191,13 @@ impl<T: Unpin> Future for WriteReceipt<T> {
     fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {
         while let Some(ticket) = self.published.last_mut() {
             ticket.begin_wait();
-            let published =
-                ready!(Pin::new(&mut *ticket).poll(context)).inspect_err(|_| ticket.count_unconfirmed());
+            let published = ready!(Pin::new(&mut *ticket).poll(context));
+            if published.is_err() {
+                ticket.count_unconfirmed();
+            }
+            // Dropping the ticket records how long the caller has waited for it.
             self.published.pop();
+            // The first error stays, and the other tickets are still awaited.
             if let (Err(error), Some(Ok(_))) = (published, &self.local) {
                 self.local = Some(Err(error));
             }

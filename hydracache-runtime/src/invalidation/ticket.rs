@@ -22,8 +22,9 @@ pub(crate) struct Ticket {
     listener: Option<EventListener>,
     /// A thread without which the message cannot be published.
     needs: Option<ThreadId>,
-    /// Those of its cache.
+    /// Where the cache of the message counts the waits of its writes.
     waits: Option<Arc<WriteWaits>>,
+    /// Set while the caller of a write waits for this ticket. Clones do not share it.
     wait: Option<Box<Wait>>,
 }
 
@@ -58,6 +59,7 @@ impl Ticket {
         Self { needs: thread, ..self }
     }
 
+    /// Makes the waits for this ticket count in the numbers of a cache.
     pub(crate) fn counted_in(self, waits: &Arc<WriteWaits>) -> Self {
         Self { waits: Some(Arc::clone(waits)), ..self }
     }
@@ -154,7 +156,7 @@ impl Resolver {
         self.resolve(|_| outcome);
     }
 
-    /// Whether a ticket still exists.
+    /// Whether a ticket still exists. Only tickets share the state with the one resolver.
     pub(crate) fn has_ticket(&self) -> bool {
         Arc::strong_count(&self.0) > 1
     }
@@ -164,6 +166,7 @@ impl Resolver {
         let mut result = self.0.outcome.lock();
         if result.is_none() {
             *result = Some(outcome(&self.0.position));
+            // The woken tickets take the lock to read the result.
             drop(result);
             self.0.resolved.notify(usize::MAX);
         }

@@ -13,7 +13,7 @@ pub(crate) struct WriteWaits {
     pub(crate) times: Durations,
     /// The callers that got `NotConfirmed`.
     pub(crate) unconfirmed: AtomicU64,
-    /// It is only read, so a panic cannot leave it half changed.
+    /// The clock is only read, so a panic cannot leave it half changed.
     clock: AssertUnwindSafe<Arc<dyn Clock>>,
 }
 
@@ -23,7 +23,7 @@ impl WriteWaits {
     }
 }
 
-/// The wait of one caller. It ends when it is dropped, so that of a cancelled caller counts too.
+/// The wait of one caller. Its time is recorded when it is dropped, so a cancelled caller counts too.
 pub(super) struct Wait {
     all: Arc<WriteWaits>,
     began: Duration,

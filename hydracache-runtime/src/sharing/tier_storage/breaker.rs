@@ -7,7 +7,7 @@ use crate::base::time::clock::{Tick, nanos};
 /// How many calls fail in a row until the breaker opens.
 const FAILURES: u32 = 3;
 
-/// How long it stays open after that. Doubles with each new failure.
+/// How long the breaker stays open at first. The pause doubles with each new failure.
 const FIRST_PAUSE: u64 = nanos(Duration::from_millis(50));
 const LONGEST_PAUSE: u64 = nanos(Duration::from_secs(1));
 
@@ -32,15 +32,17 @@ impl Breaker {
         if !self.is_open() {
             return true;
         }
-        let passes = now.raw() >= self.open_until;
-        if passes {
-            self.open_until = now.plus(self.pause()).raw();
+        if now.raw() < self.open_until {
+            return false;
         }
-        passes
+        // This call tries the tier. The next pause begins now, so that the others do not wait for it too.
+        self.open_until = now.plus(self.pause()).raw();
+        true
     }
 
     pub(crate) fn succeeded(&mut self) {
-        (self.failures, self.open_until) = (0, 0);
+        self.failures = 0;
+        self.open_until = 0;
     }
 
     pub(crate) fn failed(&mut self, now: Tick) {
@@ -65,6 +67,7 @@ impl Breaker {
     }
 
     fn pause(&self) -> u64 {
+        // The limit keeps the shift from overflowing.
         let doublings = self.failures.saturating_sub(FAILURES).min(16);
         (FIRST_PAUSE << doublings).min(LONGEST_PAUSE)
     }

@@ -29,7 +29,8 @@ use crate::lease::NearCopies;
 /// The number of epochs.
 const EPOCHS: u64 = 16;
 
-/// No key of a function has it, because a `%` in an argument is escaped.
+/// Stands before the number of a concealed marker. No key of a function contains this text, because a `%` in
+/// an argument is escaped.
 const CONCEALED: &str = ":%#";
 
 /// Creates the names of one cache.
@@ -74,6 +75,7 @@ impl Names {
         self.name('c', &format!("h:{id:016x}"))
     }
 
+    /// The name of the record that lists the types of the stored values.
     pub(crate) fn types(&self) -> String {
         [&self.prefix, "y"].concat()
     }
@@ -83,17 +85,20 @@ impl Names {
         name.split_once(':').is_some_and(|(_, name)| name == "y")
     }
 
+    /// The marker of all values, which a flush changes.
     pub(crate) fn all(&self) -> String {
         [&self.prefix, "a"].concat()
     }
 
+    /// The marker of a key. All versions of a function share it, so that a write reaches each of them.
     pub(crate) fn key(&self, key: &str) -> String {
         self.name('k', &without_version(key))
     }
 
-    /// For the marker of a key with type arguments: the one that it shares with other modules of the types.
+    /// The second marker of a key with type arguments, which leaves out the modules of the types. A program
+    /// in which a type has moved shares it. `None` for any other marker.
     pub(crate) fn portable(&self, marker: &str) -> Option<String> {
-        let (_, key) = self.parts_of(marker).filter(|(kind, _)| *kind == "k")?;
+        let Some(("k", key)) = self.parts_of(marker) else { return None };
         Some(self.name('k', &type_arguments::portable(key)?))
     }
 
@@ -150,17 +155,16 @@ impl Names {
         match what {
             CacheInvalidation::Key(key) | CacheInvalidation::Expire(key) => self.of_key(key).collect(),
             CacheInvalidation::Tag(tag) => {
-                let of_form =
-                    |form: &str| [self.name('e', &Self::epoch_of(form).to_string()), self.tag(form)];
-                // The marker of an absence is made of the epochs.
+                // The marker of an absence is made of the epochs, so it needs no change of its own.
                 implied::with_forms(tag)
                     .filter(|form| !implied::is_absence(form))
-                    .flat_map(|form| of_form(&form))
+                    .flat_map(|form| self.epoch_and_tag(&form))
                     .collect()
             }
             // A prefix also invalidates other keys with the same first segment, which costs loads. Exact
             // prefixes would need a marker for each segment of each key.
             CacheInvalidation::Namespace(prefix) | CacheInvalidation::Prefix(prefix) => {
+                // The stored form of a long key has only the beginning of a long first segment.
                 let firsts = [prefix.as_str()].into_iter().chain(stored::cut_first_segment(prefix));
                 firsts.map(|first| self.namespace(first)).collect()
             }
@@ -168,11 +172,23 @@ impl Names {
             CacheInvalidation::Position => Vec::new(),
             CacheInvalidation::Batch(batch) => {
                 // All its writes have happened, so one change of a marker covers them.
-                let (all, mut seen) =
-                    (batch.iter().flat_map(|one| self.of_invalidation(one)), HashSet::new());
-                all.filter(|name| seen.insert(name.clone())).collect()
+                let mut seen = HashSet::new();
+                let mut names = Vec::new();
+                for name in batch.iter().flat_map(|one| self.of_invalidation(one)) {
+                    let is_new = seen.insert(name.clone());
+                    if is_new {
+                        names.push(name);
+                    }
+                }
+                names
             }
         }
+    }
+
+    /// The two markers that the invalidation of a tag changes. The epoch comes first, see
+    /// [`epochs`](Self::epochs).
+    fn epoch_and_tag(&self, tag: &str) -> [String; 2] {
+        [self.name('e', &Self::epoch_of(tag).to_string()), self.tag(tag)]
     }
 
     /// What a process invalidates in its memory when a marker has changed.
@@ -188,13 +204,15 @@ impl Names {
         }
     }
 
-    /// Whether a marker is that of a cache or of an annotated function. A key of the manual API can have its
-    /// own segment.
+    /// Whether a marker is that of a cache or of an annotated function, of which there are few. Other first
+    /// segments do not count, because each key of the manual API can have its own.
     pub(crate) fn is_lasting(marker: &str) -> bool {
-        let is_function = |segment| in_all_versions(segment).nth(1).is_some();
-        marker
-            .split_once(':')
-            .is_some_and(|(_, name)| name == "a" || name.strip_prefix("n:").is_some_and(is_function))
+        let Some((_cache, name)) = marker.split_once(':') else { return false };
+        match name.strip_prefix("n:") {
+            // The first item is the segment itself. Only a function has versions besides.
+            Some(segment) => in_all_versions(segment).nth(1).is_some(),
+            None => name == "a",
+        }
     }
 
     /// The cache and the function in the marker of a key, if its arguments may be secrets.
@@ -202,23 +220,26 @@ impl Names {
     fn parts_of_secret(marker: &str) -> Option<(&str, &str)> {
         let (cache, name) = marker.split_once(':')?;
         let (function, _) = name.strip_prefix("k:")?.split_once(':')?;
-        (crate::key::is_memory_only(function) && Self::number_of_concealed(marker).is_none())
-            .then_some((cache, function))
+        // The arguments of a `memory_only` function may be secrets, unless a number has replaced them
+        // already.
+        let is_secret = crate::key::is_memory_only(function) && Self::number_of_concealed(marker).is_none();
+        if is_secret { Some((cache, function)) } else { None }
     }
 
-    /// For such a marker: that of its function.
+    /// The marker of the whole function, if this is the marker of a key whose arguments may be secrets.
     #[cfg(feature = "disk")]
     pub(crate) fn function_of_secret(marker: &str) -> Option<String> {
         Self::parts_of_secret(marker).map(|(cache, function)| format!("{cache}:n:{function}"))
     }
 
-    /// For such a marker: a name with a number in place of the arguments.
+    /// A name with a number in place of the arguments, if those may be secrets.
     #[cfg(feature = "disk")]
     pub(crate) fn concealed(marker: &str, number: u32) -> Option<String> {
         Self::parts_of_secret(marker)
             .map(|(cache, function)| format!("{cache}:k:{function}{CONCEALED}{number:x}"))
     }
 
+    /// The number that stands for the arguments in a concealed marker. `None` for any other marker.
     pub(crate) fn number_of_concealed(marker: &str) -> Option<u32> {
         u32::from_str_radix(marker.rsplit_once(CONCEALED)?.1, 16).ok()
     }
@@ -232,7 +253,9 @@ impl Names {
     /// For the name of a value of any cache: the first segment of its key, as people write it.
     #[cfg(feature = "disk")]
     pub(crate) fn function_of_value(name: &str) -> Option<String> {
-        let segment = name.split_once(':')?.1.strip_prefix("v:")?.split(':').nth(1)?;
+        let (_cache, name) = name.split_once(':')?;
+        // The name goes on with `v:<type>:<key>`.
+        let segment = name.strip_prefix("v:")?.split(':').nth(1)?;
         Some(without_version(segment).replace("%3A", ":").replace("%25", "%"))
     }
 

@@ -127,12 +127,15 @@ where
     S: Service<TierRequest, Response = TierResponse, Error: Into<Box<dyn std::error::Error + Send + Sync>>>
         + Clone,
 {
+    /// Calls the service as tower demands: waits until it is ready, and then calls that same clone.
     async fn ask(&self, request: TierRequest) -> CacheResult<TierResponse> {
+        // The lock is held only for the clone, so calls do not wait for each other.
         let mut service = self.service.lock().clone();
         let answer = match poll_fn(|context| service.poll_ready(context)).await {
             Ok(()) => service.call(request).await,
             Err(error) => Err(error),
         };
+        // Layers box the errors of the tier. Those are unboxed again, so that they keep their kind.
         answer.map_err(|error| match error.into().downcast::<Error>() {
             Ok(of_tier) => *of_tier,
             Err(of_layer) => Error::caused_by("the service of the second tier has failed", of_layer),
@@ -221,7 +224,7 @@ where
         }
     }
 
-    /// No request stands for it, so it passes by the layers, as `sync` does.
+    /// No `TierRequest` stands for this call, so it goes around the layers, as `sync` does.
     async fn change_at_once(&self, markers: &[String], ttl: Duration) -> CacheResult<()> {
         match &self.tier {
             Some(tier) => tier.change_at_once(markers, ttl).await,

@@ -80,6 +80,8 @@ impl Counts {
         count.fetch_add(1, Ordering::Relaxed);
     }
 
+    /// Joins the counters with what the caller knows. The last argument is
+    /// [`Breaker::openings`](super::Breaker::openings).
     pub(crate) fn status(
         &self,
         tier: &dyn super::Tier,

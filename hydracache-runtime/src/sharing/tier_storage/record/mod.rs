@@ -92,11 +92,11 @@ pub(crate) struct Value {
 pub(crate) struct History {
     /// From the start of the load until the value expires, in nanoseconds.
     pub(crate) fresh_for: u64,
-    /// The same until the tier removes it.
+    /// From the start of the load until the tier removes the value, in nanoseconds.
     pub(crate) kept_for: u64,
     /// The id of another body of the same function, whose record this one has replaced; 0 for none.
     pub(crate) replaced_body: u64,
-    /// That of its own function, and those of the functions that its loader has called, at any depth.
+    /// The definition of its own function, and of each function that its loader has called, at any depth.
     pub(crate) definitions: Vec<Definition>,
 }
 
@@ -116,24 +116,21 @@ impl Record {
         matches!(beginning, [CLAIM | CLAIM_WITH_HEARTBEAT, ..])
     }
 
-    /// Reads a record. `None` if the bytes are none.
+    /// Reads a record. `None` if the bytes are damaged, or in a format that this release does not know.
     pub(crate) fn read(stored: &Bytes) -> Option<Self> {
-        let (letter, rest) = (*stored.first()?, &mut stored.slice(TOKEN.min(stored.len())..));
+        let letter = *stored.first()?;
+        let rest = &mut stored.slice(TOKEN.min(stored.len())..);
         let history = match letter {
             CLAIM | CLAIM_WITH_HEARTBEAT => {
                 let digest = take_word(rest)?;
                 let heartbeat = if letter == CLAIM { None } else { Some(take_word(rest)?) };
-                return rest.is_empty().then_some(Self::Claim(Claim { digest, heartbeat }));
+                return if rest.is_empty() { Some(Self::Claim(Claim { digest, heartbeat })) } else { None };
             }
             ENTRY | ENTRY_COMPRESSED => Some(History::take(rest)?),
             VALUE_1 | VALUE_2 | VALUE_3 | COMPRESSED_1 | COMPRESSED_2 | COMPRESSED_3 => None,
             _ => return None,
         };
-        let markers = take_list(rest, |rest| {
-            let length = take_number(rest)?;
-            let name = String::from_utf8(take(rest, length)?.to_vec()).ok()?;
-            Some((name, Marker::from_bytes(take(rest, 16)?[..].try_into().ok()?)))
-        })?;
+        let markers = take_list(rest, take_marker)?;
         let is_compressed = matches!(letter, ENTRY_COMPRESSED | COMPRESSED_1 | COMPRESSED_2 | COMPRESSED_3);
         let payload = if is_compressed { decompressed(rest)? } else { rest.clone() };
         Some(Self::Value(Value { history, markers, payload }))
@@ -155,11 +152,12 @@ impl History {
     /// A new record of a value. A payload of at least `compress_from` bytes is compressed, if that saves an
     /// eighth of it.
     pub(crate) fn write(&self, markers: &[(String, Marker)], payload: &[u8], compress_from: usize) -> Bytes {
-        let length = payload.len();
-        let compressed = (length >= compress_from).then(|| compress_prepend_size(payload));
-        let compressed = compressed.filter(|compressed| compressed.len() <= length - length / 8);
-        let (letter, payload) =
-            compressed.as_ref().map_or((ENTRY, payload), |bytes| (ENTRY_COMPRESSED, bytes));
+        let compressed = compressed(payload, compress_from);
+        let (letter, payload) = match &compressed {
+            Some(compressed) => (ENTRY_COMPRESSED, &compressed[..]),
+            None => (ENTRY, payload),
+        };
+        // A marker takes 18 bytes besides its name. The three words and the lengths of both lists take 28.
         let names: usize = markers.iter().map(|(name, _)| name.len() + 18).sum();
         let mut out = begin(letter, 28 + 16 * self.definitions.len() + names + payload.len());
         put_words(&mut out, &[self.fresh_for, self.kept_for, self.replaced_body]);
@@ -176,19 +174,39 @@ impl History {
     }
 }
 
+/// `None` if the payload is shorter than `compress_from`, or if compression saves less than an eighth.
+fn compressed(payload: &[u8], compress_from: usize) -> Option<Vec<u8>> {
+    let length = payload.len();
+    if length < compress_from {
+        return None;
+    }
+    let compressed = compress_prepend_size(payload);
+    if compressed.len() <= length - length / 8 { Some(compressed) } else { None }
+}
+
 fn decompressed(payload: &[u8]) -> Option<Bytes> {
     let (length, compressed) = uncompressed_size(payload).ok()?;
-    // LZ4 makes nothing smaller than a 255th. So a wrong length does not reserve much memory.
+    // LZ4 makes nothing smaller than a 255th. Without this check, a damaged length could reserve gigabytes.
     if length / 255 > compressed.len() {
         return None;
     }
     decompress(compressed, length).ok().map(Bytes::from)
 }
 
+/// Removes the first bytes, and returns them. `None` if there are too few.
 fn take(from: &mut Bytes, length: usize) -> Option<Bytes> {
-    (length <= from.len()).then(|| from.split_to(length))
+    if length <= from.len() { Some(from.split_to(length)) } else { None }
 }
 
+/// Takes a marker with its name.
+fn take_marker(from: &mut Bytes) -> Option<(String, Marker)> {
+    let length = take_number(from)?;
+    let name = String::from_utf8(take(from, length)?.to_vec()).ok()?;
+    let marker = Marker::from_bytes(take(from, 16)?[..].try_into().ok()?);
+    Some((name, marker))
+}
+
+/// Takes a length, which has 16 bits.
 fn take_number(from: &mut Bytes) -> Option<usize> {
     Some(usize::from(u16::from_le_bytes(take(from, 2)?[..].try_into().ok()?)))
 }
@@ -210,6 +228,7 @@ fn put_words(out: &mut Vec<u8>, words: &[u64]) {
     out.extend(words.iter().flat_map(|word| word.to_le_bytes()));
 }
 
+/// Begins a record with a new token, and reserves room for `capacity` more bytes.
 fn begin(letter: u8, capacity: usize) -> Vec<u8> {
     let mut out = Vec::with_capacity(TOKEN + capacity);
     out.push(letter);
@@ -255,6 +274,7 @@ impl Types {
     pub(crate) fn read(stored: &Bytes) -> Self {
         let rest = &mut stored.slice(TOKEN.min(stored.len())..);
         let by_group = take_list(rest, |rest| Some((take(rest, 1)?[0], take_word(rest)?)));
+        // The record of an earlier release ends before this list.
         let by_family =
             take_list(rest, |rest| Some((take_word(rest)?, take_word(rest)?))).unwrap_or_default();
         match by_group {
@@ -263,24 +283,27 @@ impl Types {
         }
     }
 
-    /// Returns whether it is new.
+    /// Records a type in a group. Returns whether it was missing there.
     pub(crate) fn add(&mut self, group: u8, fingerprint: u64) -> bool {
         Self::add_to(&mut self.by_group, (group, fingerprint))
     }
 
-    /// Returns whether it is new.
+    /// Records a type in a family. Returns whether it was missing there.
     pub(crate) fn add_to_family(&mut self, family: u64, fingerprint: u64) -> bool {
         Self::add_to(&mut self.by_family, (family, fingerprint))
     }
 
+    /// Appends what is missing, and returns whether it was. A list that is too long loses its oldest items.
     fn add_to<T: PartialEq>(list: &mut Vec<T>, one: T) -> bool {
         let is_new = !list.contains(&one);
-        list.extend(is_new.then_some(one));
+        if is_new {
+            list.push(one);
+        }
         list.drain(..list.len().saturating_sub(Self::MOST));
         is_new
     }
 
-    /// The newest first.
+    /// The fingerprints of a group, the newest first.
     pub(crate) fn of(&self, group: u8) -> impl Iterator<Item = u64> {
         self.by_group
             .iter()
@@ -289,7 +312,7 @@ impl Types {
             .map(|(_, fingerprint)| *fingerprint)
     }
 
-    /// The newest first.
+    /// The fingerprints of a family, the newest first.
     pub(crate) fn of_family(&self, family: u64) -> impl Iterator<Item = u64> {
         self.by_family
             .iter()
@@ -318,7 +341,7 @@ pub(crate) fn write_checkpoint(position: &str) -> Bytes {
     out.into()
 }
 
-/// The position in the record of a checkpoint. `None` if the bytes are none.
+/// The position in the record of a checkpoint. `None` if the bytes are no such record.
 pub(crate) fn read_checkpoint(stored: &[u8]) -> Option<&str> {
     std::str::from_utf8(stored.strip_prefix(&[CHECKPOINT])?.get(TOKEN - 1..)?).ok()
 }
