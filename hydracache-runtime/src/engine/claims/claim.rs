@@ -32,9 +32,10 @@ pub(in crate::engine) struct Depth {
 }
 
 impl Depth {
-    /// That of a load inside `parent`.
+    /// The depth of a load inside `parent`.
     #[inline]
     fn inside(parent: &Claim) -> Self {
+        // A load is polled a second time only if it has waited.
         let has_waited = parent.progress().is_some_and(|progress| progress.polls() > 1);
         Self {
             levels: parent.depth.levels.saturating_add(1),
@@ -84,14 +85,15 @@ pub(crate) struct Claim {
     progress: OnceLock<Arc<Progress>>,
     /// The loader waits for a connection. See [`queue`](crate::engine::queue).
     pub(in crate::engine) is_queued: AtomicBool,
-    /// This and the next exist only for nested calls.
+    /// What the loader has read from caches. Set by its first cached call.
     pub(in crate::engine) reads: OnceLock<Arc<Reads>>,
+    /// What the load shares with the loads around and inside it. Set only for nested calls.
     pub(in crate::engine) recursions: OnceBox<Recursions>,
     /// The claim that stands for its bulk loader, unless that is its own.
     pub(in crate::engine) loader: OnceLock<Weak<Claim>>,
     /// See [`deadlock`](crate::engine::nested_calls::deadlock).
     pub(in crate::engine) lowered_rank: AtomicU64,
-    /// It stands for a bulk loader.
+    /// This claim stands for a bulk loader.
     is_bulk: std::sync::atomic::AtomicBool,
     /// How many keys its query has loaded.
     share: AtomicU32,
@@ -112,15 +114,16 @@ pub(in crate::engine) struct Rare {
     pub(in crate::engine) sharing_until: AtomicU64,
     /// The oldest load that was overdue when this one began.
     pub(in crate::engine) overdue: OnceLock<Weak<Claim>>,
-    /// This load has failed while that one was still running.
+    /// This load has failed while the `overdue` one was still running.
     pub(in crate::engine) has_failed_beside: std::sync::atomic::AtomicBool,
-    /// After such a failure beside this load: the age in nanoseconds before which it is not overdue again.
+    /// After another load has failed beside this one: the age in nanoseconds before which this one is not
+    /// overdue again.
     pub(in crate::engine) awaited_for: AtomicU64,
     /// Set when the load no longer has a caller.
     pub(in crate::engine) cancellation: OnceLock<Arc<Cancellation>>,
     /// In the youngest claim of a bulk load, which stands for its loader: the keys of the others.
     batch: OnceLock<Vec<StoreKey>>,
-    /// The ids of those that somebody had joined before the bulk load began.
+    /// The ids of the other claims of a bulk load that somebody had joined before that load began.
     pub(in crate::engine) joined_early: OnceLock<Vec<u64>>,
     /// Set when a load with a lag begins.
     pub(in crate::engine) choice: OnceLock<Arc<SourceChoice>>,
@@ -172,6 +175,9 @@ impl Claim {
     }
 
     /// Adds the type of the values and what is around the call, and takes the read stamp.
+    ///
+    /// `parent` is the load whose loader makes the call. `spawner` is the load that has started the task of
+    /// the call, and counts only without a parent. `write` identifies the annotated write around the call.
     #[inline]
     pub(crate) fn prepare(
         &mut self,
@@ -179,14 +185,18 @@ impl Claim {
         asks_owner: bool,
         (parent, spawner, write): (Option<&Arc<Self>>, Option<Weak<Self>>, usize),
     ) {
-        (self.type_id, self.asks_owner, self.write) = (type_id, asks_owner, write);
+        self.type_id = type_id;
+        self.asks_owner = asks_owner;
+        self.write = write;
         if let Some(parent) = parent {
-            (self.parent, self.is_in_its_task) = (Some(Arc::downgrade(parent)), true);
+            self.parent = Some(Arc::downgrade(parent));
+            self.is_in_its_task = true;
             self.depth = Depth::inside(parent);
             self.is_in_cycle = parent.is_in_cycle.load(Ordering::Relaxed).into();
         } else {
             self.parent = spawner;
         }
+        // An expired entry must be kept for as long as this call could still return it as a stale value.
         self.engine.stale_window(&self.tags).extend_to(self.policy.keep());
         self.read_stamp = self.engine.read_stamp();
     }
@@ -219,11 +229,13 @@ impl Claim {
     /// Stops the load timeout, for a loader that waits for a query with the keys of others.
     pub(crate) fn suspend_timeout(&self) {
         if self.policy.load_timeout != 0 {
+            // The sum in `deadline` saturates, so this delay makes the deadline `Tick::NEVER`.
             self.rare_or_new().timeout_delay.store(u64::MAX, Ordering::Relaxed);
         }
     }
 
-    /// Starts the whole load timeout now. Only the loader may call it, see `Limits::poll`.
+    /// Starts the whole load timeout now. Only the loader may call it: nobody is woken here, and
+    /// `Limits::poll` sees the new deadline only because it follows each poll of the loader.
     pub(crate) fn restart_timeout(&self) {
         if self.policy.load_timeout != 0 {
             let delay = self.engine.now().nanos_since(self.read_stamp.at);
@@ -250,7 +262,8 @@ impl Claim {
 
     /// Makes the waiters look at the load again. Call it after the news can be seen.
     pub(crate) fn wake_waiters(&self) {
-        // Pairs with the fence in `Flight::result_or_wait`.
+        // This fence pairs with the one in `Flight::result_or_wait`. Either this thread sees the flight of a
+        // new waiter, or that waiter sees the news.
         std::sync::atomic::fence(Ordering::SeqCst);
         if let Some(flight) = self.flight.get() {
             flight.wake();
@@ -274,25 +287,31 @@ impl Claim {
         self.reads.get().and_then(|reads| reads.track(|all| all.is_private)) == Some(true)
     }
 
-    /// Call it before the loader of this claim reads the source for `other` too.
+    /// Makes the loader of this claim choose a source that is recent enough for the key of `other` too. Call
+    /// it before the loader reads the source for both.
     pub(crate) fn load_for(&self, other: &Self) {
-        if let (Some(own), Some(other)) = (self.choice(), other.choice()) {
+        if let Some(own) = self.choice()
+            && let Some(other) = other.choice()
+        {
             own.include(other);
         }
     }
 
-    /// Call it after `loader` has returned the outcome of this claim, which then depends on all that it has
-    /// read.
+    /// Takes over what the loader of the claim `loader` has read, which source it has chosen, and how many
+    /// keys share its time. Call it after that loader has returned the outcome of this claim too.
     pub(crate) fn follow_loader(&self, loader: &Self) {
         if let Some(reads) = loader.reads.get() {
             self.reads.get_or_init(|| Arc::clone(reads));
         }
-        if let (Some(own), Some(of_loader)) = (self.choice(), loader.choice()) {
+        if let Some(own) = self.choice()
+            && let Some(of_loader) = loader.choice()
+        {
             own.follow(of_loader);
         }
         self.share.store(loader.share.load(Ordering::Relaxed), Ordering::Relaxed);
     }
 
+    /// Records how many keys the query has loaded. The reports divide its time among them.
     pub(crate) fn set_share(&self, keys: usize) {
         self.share.store(u32::try_from(keys).unwrap_or(u32::MAX), Ordering::Relaxed);
     }
@@ -319,11 +338,12 @@ impl Claim {
 
     /// The load that waits for this one, because it leads it.
     pub(crate) fn parent(&self) -> Option<Arc<Self>> {
-        self.is_in_its_task.then(|| self.waiting_load())?
+        if self.is_in_its_task { self.waiting_load() } else { None }
     }
 
     /// The parent, or the load that has started the task of this one and may wait for it.
     pub(in crate::engine) fn waiting_load(&self) -> Option<Arc<Self>> {
+        // A load that has lost its caller holds up no load around that caller.
         if self.cancellation().is_some() {
             return None;
         }
@@ -340,8 +360,11 @@ impl Claim {
 
     /// Separates a background refresh from the call that starts it.
     pub(crate) fn leave_caller(&mut self) {
-        (self.parent, self.write, self.recursions) = (None, 0, OnceBox::new());
-        (self.depth, self.is_in_cycle) = Default::default();
+        self.parent = None;
+        self.write = 0;
+        self.recursions = OnceBox::new();
+        self.depth = Depth::default();
+        self.is_in_cycle = false.into();
     }
 
     /// A claim for the same loader, which has not begun and has no caller.
@@ -349,8 +372,13 @@ impl Claim {
     pub(crate) fn for_refresh(&self) -> Arc<Self> {
         let mut claim = Self::new(&self.engine, self.counters.as_ref(), self.key.as_ref(), None, None);
         let new = Arc::get_mut(&mut claim).expect("a new claim is not shared");
-        (new.tags, new.settings, new.policy) = (self.tags.clone(), self.settings, self.policy);
-        (new.type_id, new.asks_owner, new.read_stamp) = (self.type_id, self.asks_owner, self.read_stamp);
+        new.tags = self.tags.clone();
+        new.settings = self.settings;
+        new.policy = self.policy;
+        new.type_id = self.type_id;
+        new.asks_owner = self.asks_owner;
+        // The closure of the loader may have run already, so its stamp and its reads stay.
+        new.read_stamp = self.read_stamp;
         new.reads = self.reads.clone();
         claim
     }
@@ -381,7 +409,7 @@ impl Claim {
         self.wake_waiters();
     }
 
-    /// `None` if the load has a task or a thread of its own.
+    /// Shows whether the caller still polls the load. `None` if the load has a task or a thread of its own.
     pub(crate) fn progress(&self) -> Option<&Progress> {
         let progress = self.progress.get()?;
         if self.cancellation().is_some() { None } else { Some(progress) }

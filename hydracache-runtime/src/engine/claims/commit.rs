@@ -37,15 +37,19 @@ impl<'a> Completion<'a> {
     /// `is_answer`: the outcome is newer than the stored value and than those of earlier loads, as an outage
     /// is not. Without an entry that may be stored, the stored value is then removed.
     pub(crate) fn store(&mut self, entry: Option<&Arc<Entry>>, is_answer: bool, by: StoredBy) -> bool {
-        let (claim, engine, key) = (self.claim, &*self.claim.engine, self.claim.key.as_ref());
+        let claim = self.claim;
+        let engine = &*claim.engine;
+        let key = claim.key.as_ref();
         let has_value = matches!(self.result, Some(FlightResult::Done(Outcome::Value, _)));
+        // The reports explain the next miss of the key with this reason, if nothing is stored.
         let mut absence = self.result.as_ref().and_then(|result| result.absence(entry.is_some()));
         if planted(PlantedBug::FlightBeforeEnd) && claim.flight.get().is_none() {
             self.result = None;
         }
-        // Dropped after the lock: it may be the last reference.
+        // The successor is dropped after the lock, because this may be the last reference to it.
         let successor = claim.successor();
         let stored = lock(engine.flights.shard(key), &mut self.displaced, |shard, displaced| {
+            // The source has answered, but no new value is going to replace the stored one.
             if is_answer && (entry.is_none() || !has_value) {
                 shard.record_load(key);
                 engine.take_out_older(shard, key, claim.read_stamp, displaced);
@@ -58,24 +62,34 @@ impl<'a> Completion<'a> {
                 }
                 claim.has_left.store(true, Ordering::Relaxed);
                 slot.current.take_if(|current| Arc::ptr_eq(current, claim));
+                // After a hedged load has failed, new callers join the slow load again, unless that one has
+                // ended meanwhile.
                 if slot.current.is_none() {
                     slot.current =
                         successor.as_ref().filter(|slow| !slow.has_left.load(Ordering::Relaxed)).cloned();
                 }
             });
             let Some(entry) = entry else { return false };
+            // The first test spares most loads a look into the store.
             if !claim.is_still_absent() && engine.is_superseded(key, entry, displaced) {
-                // The key holds a later value.
-                (allowed, absence) = (false, None);
+                // The key holds a later value, so there is no miss to explain.
+                allowed = false;
+                absence = None;
             }
-            if !(allowed || planted(PlantedBug::NoFence)) || !engine.may_store(key, entry) {
+            let passes_fence = allowed || planted(PlantedBug::NoFence);
+            if !passes_fence || !engine.may_store(key, entry) {
                 return false;
             }
-            let owned = freed.unwrap_or_else(|| {
-                shard.record_load(key);
-                self.concurrent_load = shard.slot(key).and_then(|slot| slot.current.clone());
-                claim.key.clone()
-            });
+            let owned = match freed {
+                // This load was the last user of the slot, whose key can now move to the store.
+                Some(key_of_slot) => key_of_slot,
+                // The key has other loads or write intents, which must learn of this value.
+                None => {
+                    shard.record_load(key);
+                    self.concurrent_load = shard.slot(key).and_then(|slot| slot.current.clone());
+                    claim.key.clone()
+                }
+            };
             entry.record_stored_by(by);
             let change = if by == StoredBy::Refresh { Change::REFRESHED } else { Change::STORED };
             engine.store_key(owned, Arc::clone(entry), change, displaced);
@@ -88,7 +102,10 @@ impl<'a> Completion<'a> {
         stored
     }
 
-    /// Nobody can join the load any more, so a claim without a flight stays without one.
+    /// Gives the result to the waiters of this load, and wakes those of a concurrent load, which can take the
+    /// stored value.
+    ///
+    /// Nobody can join the load any more, so a claim without a flight has no waiter and gets none later.
     #[allow(clippy::inline_always, reason = "each miss calls it")]
     #[inline(always)]
     fn wake_waiters(&mut self) {
@@ -115,15 +132,17 @@ impl<'a> Completion<'a> {
 }
 
 impl Claim {
-    /// The read stamp of a value that the load of this claim is going to replace.
+    /// The read stamp of a value that the load of this claim is going to replace. Its reading is just before
+    /// that of the load, so that it never supersedes the outcome of the load.
     pub(crate) fn stamp_of_older_value(&self) -> ReadStamp {
         ReadStamp { reading: self.id().saturating_sub(1), ..self.read_stamp }
     }
 
-    /// Stores such a value by the rules of [`Completion::store`], but keeps the claim. Returns whether it was
-    /// stored.
+    /// Stores a value that the load is going to replace, by the rules of [`Completion::store`], but keeps the
+    /// claim. Returns whether the value was stored.
     pub(crate) fn store_older_value(&self, entry: &Arc<Entry>) -> bool {
-        let (engine, key) = (&self.engine, self.key.as_ref());
+        let engine = &self.engine;
+        let key = self.key.as_ref();
         let stored = engine.locked(key, |shard, displaced| {
             let is_allowed = shard.slot(key).is_some_and(|slot| slot.allows(self.epoch, self.id()))
                 && !engine.is_superseded(key, entry, displaced)
@@ -135,13 +154,15 @@ impl Claim {
             }
             is_allowed
         });
+        // A waiter may return the older value while the load goes on.
         self.wake_waiters();
         stored
     }
 }
 
 impl Drop for Completion<'_> {
-    /// For a store that panics.
+    /// Wakes the waiters if [`notify`](Self::notify) was not reached, as after a panic of the store.
+    /// Otherwise they would wait until their timeout.
     #[inline]
     fn drop(&mut self) {
         if self.result.is_some() {

@@ -6,7 +6,7 @@
 //! | a background refresh | It waits in a queue, once for each value. It has no claim yet, so no miss waits for it. |
 //! | a load that goes on after its soft timeout | It counts anyway. If many loads are late, further callers get their stale value at once, and queue a refresh. |
 //! | a hedged load | Its caller goes on waiting, at most until its wait timeout. |
-//! | the own query of a member of a slow batch | The same. |
+//! | the own query of a member of a slow batch | That member goes on waiting too. |
 
 use std::sync::Weak;
 use std::time::Duration;
@@ -37,14 +37,16 @@ pub(crate) struct Refreshing {
 }
 
 struct Wait {
-    /// Stands for the function and its cache. It never begins.
+    /// This claim only stands for the function and its cache, and never begins.
     claim: Arc<Claim>,
     since: Tick,
-    /// After that, callers have noticed the wait: a value has missed a whole refresh, or is no longer served.
+    /// After this time, callers have noticed the wait: a value has missed a whole refresh, or is no longer
+    /// served.
     harmless_until: Tick,
 }
 
 impl Refreshing {
+    /// Counts the refresh in each entry, as queued or as running. Dropping the result takes that back.
     fn new(entries: &[Arc<Entry>], kind: ExtraLoad, permit: Option<Permit>, wait: Option<Wait>) -> Self {
         for entry in entries {
             entry.refreshes().add(wait.is_some());
@@ -56,14 +58,16 @@ impl Refreshing {
         self.wait.is_some()
     }
 
-    /// Those that still exist.
+    /// The entries that still exist.
     pub(crate) fn entries(&self) -> impl Iterator<Item = Arc<Entry>> {
         self.entries.iter().filter_map(Weak::upgrade)
     }
 
     /// Calls `start` when the refresh has its permit: now, or later on any thread. `start` must not block.
     pub(crate) fn when_permitted(mut self, start: Box<dyn FnOnce(Self) + Send>) {
-        let Some(claim) = self.wait.as_ref().map(|wait| Arc::clone(&wait.claim)) else { return start(self) };
+        let Some(wait) = &self.wait else { return start(self) };
+        // `self` moves into the queue, so what is needed afterwards is copied first.
+        let claim = Arc::clone(&wait.claim);
         let kind = self.kind;
         let entries = self.entries.clone();
         let permitted = move |permit| {
@@ -72,14 +76,18 @@ impl Refreshing {
         };
         claim.count(Count::DeferredLoad);
         let number = claim.budget().queue(kind, claim.engine.config.max_extra_loads, Box::new(permitted));
+        // Later reads of an entry find its refresh in the queue by this number, see `record_due_read`.
         for entry in entries.iter().filter_map(Weak::upgrade) {
             entry.refreshes().set_number_in_queue(number);
         }
     }
 
+    /// Turns a queued refresh into a running one, and reports a wait that callers have noticed.
     fn end_wait(&mut self, permit: Permit) {
         let Some(Wait { claim, since, harmless_until }) = self.wait.take() else { return };
-        self.entries().for_each(|entry| entry.refreshes().start());
+        for entry in self.entries() {
+            entry.refreshes().start();
+        }
         self.permit = Some(claim.timed(permit));
         let now = claim.engine.now();
         if self.kind == ExtraLoad::Refresh && now > harmless_until {
@@ -88,13 +96,14 @@ impl Refreshing {
         }
     }
 
-    /// For a refresh that joins a query with a permit of its own.
+    /// Gives the permit back early, for a refresh that joins a query with a permit of its own.
     pub(crate) fn release_permit(&mut self) {
         self.permit = None;
     }
 }
 
 impl Drop for Refreshing {
+    /// Tells each entry how its refresh has ended, which decides the kind of its next one.
     fn drop(&mut self) {
         let has_hung = self.permit.as_ref().is_some_and(Permit::is_overdue);
         for entry in self.entries() {
@@ -105,10 +114,13 @@ impl Drop for Refreshing {
 
 /// What one more refresh of an entry would be.
 fn kind_of_refresh(entry: &Entry) -> ExtraLoad {
-    match entry.refreshes() {
-        all if all.is_running() => ExtraLoad::Hedge,
-        all if all.keep_failing() => ExtraLoad::Retry,
-        _ => ExtraLoad::Refresh,
+    let refreshes = entry.refreshes();
+    if refreshes.is_running() {
+        ExtraLoad::Hedge
+    } else if refreshes.keep_failing() {
+        ExtraLoad::Retry
+    } else {
+        ExtraLoad::Refresh
     }
 }
 
@@ -123,13 +135,23 @@ impl Claim {
         entry.refreshes().allow_another()
     }
 
-    /// `None` if the entries have their refresh already, or are left to later hits.
+    /// Asks the budget for one refresh of `entries`. The result has a permit, or must wait for one. `None` if
+    /// the entries have their refresh already, or are left to later hits.
     pub(crate) fn ask_to_refresh(&self, entries: &[Arc<Entry>]) -> Option<Refreshing> {
-        let wanting = entries.iter().filter(|entry| self.record_due_read(entry));
-        let kind = wanting.map(|entry| kind_of_refresh(entry)).min()?;
+        // One query refreshes all entries, and counts as the least of their kinds.
+        let mut least: Option<ExtraLoad> = None;
+        for entry in entries {
+            let allows_another = self.record_due_read(entry);
+            if allows_another {
+                let kind = kind_of_refresh(entry);
+                least = Some(least.map_or(kind, |least| least.min(kind)));
+            }
+        }
+        let kind = least?;
         if let Some(permit) = self.try_permit(kind) {
             return Some(Refreshing::new(entries, kind, Some(self.timed(permit)), None));
         }
+        // A refresh is running already, so a second one does not wait in the queue.
         if kind == ExtraLoad::Hedge {
             return None;
         }
@@ -144,6 +166,8 @@ impl Claim {
         Some(Refreshing::new(entries, kind, None, Some(self.wait_of(&entries[0]))))
     }
 
+    /// Begins the wait of a refresh of `entry`. Callers notice that wait after one more lifetime of the
+    /// entry, or as soon as the entry is too old to be served.
     fn wait_of(&self, entry: &Entry) -> Wait {
         let since = self.engine.now();
         let after_one_life = since.plus(entry.fresh_until().nanos_since(entry.created));
@@ -155,7 +179,8 @@ impl Claim {
         }
     }
 
-    /// For a load that goes on after its caller has left with the value of `stale`.
+    /// Counts a load that goes on after its caller has left with the value of `stale`. The load is running
+    /// already, so it gets its permit even if the budget is used up.
     pub(crate) fn outlast_soft_timeout(&self, stale: &Arc<Entry>) -> Refreshing {
         let kind = kind_of_refresh(stale);
         let limit = self.engine.config.max_extra_loads;
@@ -169,8 +194,8 @@ impl Claim {
             && self.budget().is_congested(kind_of_refresh(stale), self.engine.config.max_extra_loads)
     }
 
-    /// Runs no user code, so it may be called under the lock of a key. Pass the permit to
-    /// [`timed`](Self::timed) afterwards.
+    /// Takes a permit if one is free. This runs no user code, so it may be called under the lock of a key.
+    /// Pass the permit to [`timed`](Self::timed) afterwards, which reads the clock.
     pub(in crate::engine) fn try_permit(&self, kind: ExtraLoad) -> Option<Permit> {
         self.budget().take(kind, self.engine.config.max_extra_loads)
     }
@@ -179,18 +204,21 @@ impl Claim {
         self.budget().has_room(ExtraLoad::Hedge, self.engine.config.max_extra_loads)
     }
 
-    /// Lets the permit of a load that starts now become overdue.
+    /// Sets when the permit of a load that starts now is overdue: after much longer than usual, or after the
+    /// wait timeout while the usual time is not known.
     pub(crate) fn timed(&self, permit: Permit) -> Permit {
         let delay = self.usual_time().map_or(self.policy.wait_timeout, much_longer_than);
         permit.overdue_at(&*self.engine.config.clock, self.engine.now().plus(delay))
     }
 
-    /// Call it when the source has returned a value after `took` nanoseconds.
+    /// Tells the budget that the source has returned a value after `took` nanoseconds, and whether that was
+    /// within the soft timeout. An unusually slow answer is not counted.
     #[inline]
     pub(in crate::engine) fn record_answer(&self, took: u64) {
         #[cold]
         fn record(claim: &Claim, took: u64) {
-            if claim.usual_time().is_none_or(|usual| took <= usual.max(LEAST)) {
+            let is_usual = claim.usual_time().is_none_or(|usual| took <= usual.max(LEAST));
+            if is_usual {
                 claim.budget().record_answer(took < claim.policy.soft_timeout);
             }
         }
@@ -199,7 +227,7 @@ impl Claim {
         }
     }
 
-    /// For a caller that gets no permit to hedge.
+    /// Reports that a caller has got no permit to hedge.
     #[cold]
     pub(crate) fn report_deferred(&self) {
         self.count(Count::DeferredLoad);
@@ -214,16 +242,20 @@ impl Claim {
 }
 
 impl Engine {
-    /// Loads without a function share one budget.
+    /// The budget of the function that loads. Loads without a function share one budget.
     #[inline]
     fn budget<'a>(&'a self, of: Option<&'a Claim>) -> &'a Arc<Budget> {
-        &of.and_then(|claim| claim.counters.as_deref()).unwrap_or(&self.tally.direct).budget
+        let of_function = of.and_then(|claim| claim.counters.as_deref());
+        &of_function.unwrap_or(&self.tally.direct).budget
     }
 
     /// Waits for the permit of a merged query. A call that bypasses the cache has no claim.
     pub(crate) async fn next_permit(&self, kind: ExtraLoad, claim: Option<&Claim>) -> Permit {
+        // The wait is counted once, however often the call asks.
         let mut uncounted = claim;
         loop {
+            // The listener comes first, so that a permit which is released just after the attempt is not
+            // missed.
             let released = self.budget(claim).listen();
             if let Some(permit) = self.budget(claim).take(kind, self.config.max_extra_loads) {
                 return if let Some(claim) = claim { claim.timed(permit) } else { permit };
@@ -233,7 +265,7 @@ impl Engine {
                 Some(claim) => claim.count(Count::DeferredLoad),
                 None => {}
             }
-            // A call that is no longer polled may have got the wake-up.
+            // The timer is needed because the wake-up may have gone to a call that is no longer polled.
             first_of(released, system_sleep(ASK_FOR_PERMIT_EVERY)).await;
         }
     }

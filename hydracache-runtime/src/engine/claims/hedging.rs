@@ -53,9 +53,9 @@ impl HedgeDelay {
     /// so it waits only if the load is still within its usual time. Until that is known, it waits for a
     /// second: otherwise short timeouts would multiply the loads of a cold start.
     pub(crate) fn new(usual: Option<u64>, wait_timeout: u64) -> Self {
-        let long = usual.map_or(u64::MAX, much_longer_than);
-        let short = usual.map_or(LEAST, |usual| usual.saturating_mul(2).max(LEAST_IF_CALLER_LEFT));
-        Self { usual: long.min(wait_timeout), caller_left: short.min(wait_timeout) }
+        let with_caller = usual.map_or(u64::MAX, much_longer_than);
+        let caller_left = usual.map_or(LEAST, |usual| usual.saturating_mul(2).max(LEAST_IF_CALLER_LEFT));
+        Self { usual: with_caller.min(wait_timeout), caller_left: caller_left.min(wait_timeout) }
     }
 
     pub(crate) fn usual(self) -> u64 {
@@ -71,7 +71,8 @@ impl HedgeDelay {
 impl Claim {
     /// Records that the load no longer has a caller. Waiters are woken, because they now wait less long.
     pub(crate) fn detach(&self, cancellation: &Arc<Cancellation>) {
-        if self.rare_or_new().cancellation.set(Arc::clone(cancellation)).is_ok() {
+        let is_first = self.rare_or_new().cancellation.set(Arc::clone(cancellation)).is_ok();
+        if is_first {
             self.wake_waiters();
         }
     }
@@ -88,27 +89,32 @@ impl Claim {
         }
     }
 
-    /// For a load that begins because this one is overdue.
+    /// The first of the loads that were started beside each other, or this one if that load is gone. A load
+    /// that begins because this one is overdue remembers the result.
     pub(in crate::engine) fn oldest_beside(self: &Arc<Self>) -> Weak<Self> {
-        let older = self.rare().and_then(|rare| rare.overdue.get()).filter(|older| older.strong_count() > 0);
-        older.cloned().unwrap_or_else(|| Arc::downgrade(self))
+        match self.rare().and_then(|rare| rare.overdue.get()) {
+            Some(older) if older.strong_count() > 0 => Weak::clone(older),
+            _ => Arc::downgrade(self),
+        }
     }
 
     /// The load beside which this one was started, if that may still return a value to its caller.
     fn slow_load(&self) -> Option<Arc<Self>> {
-        let is_running = |slow: &Arc<Self>| !slow.has_left.load(Ordering::Relaxed) && !slow.is_parked();
-        self.rare()?.overdue.get()?.upgrade().filter(is_running)
+        let slow = self.rare()?.overdue.get()?.upgrade()?;
+        let is_running = !slow.has_left.load(Ordering::Relaxed) && !slow.is_parked();
+        if is_running { Some(slow) } else { None }
     }
 
-    /// Call it for an outage, before the claim is completed.
+    /// Records that this load has failed. If it ran beside a slow load, that one may have the last
+    /// connection, so callers wait for it again instead of starting more loads. Call it before the claim is
+    /// completed, which asks for the [`successor`](Self::successor).
     pub(crate) fn record_outage(&self) {
         let Some(slow) = self.slow_load() else { return };
         self.rare_or_new().has_failed_beside.store(true, Ordering::Relaxed);
         if !slow.has_lost_caller() {
             let age = self.engine.now().nanos_since(slow.read_stamp.at);
-            slow.rare_or_new()
-                .awaited_for
-                .fetch_max(age.saturating_mul(MUCH_LONGER).min(slow.policy.wait_timeout), Ordering::Relaxed);
+            let awaited_for = age.saturating_mul(MUCH_LONGER).min(slow.policy.wait_timeout);
+            slow.rare_or_new().awaited_for.fetch_max(awaited_for, Ordering::Relaxed);
         }
     }
 
@@ -117,10 +123,10 @@ impl Claim {
         self.rare().is_some_and(|rare| rare.has_failed_beside.load(Ordering::Relaxed))
     }
 
-    /// The load that callers join when this one has left.
+    /// The load that new callers join when this one has ended: the slow load beside which it has failed.
     #[inline]
     pub(in crate::engine) fn successor(&self) -> Option<Arc<Self>> {
-        self.has_failed_beside_another().then(|| self.slow_load())?
+        if self.has_failed_beside_another() { self.slow_load() } else { None }
     }
 
     /// Whether a load has failed beside this one, and callers still wait for this one instead.
@@ -175,9 +181,11 @@ impl Claim {
     /// If its load timeout expires by then, they wait a little longer than that. Otherwise they would start a
     /// second load at the moment in which the first one fails.
     pub(crate) fn overdue_at(&self, hedge_delay: HedgeDelay) -> Tick {
+        // With `hedge = false`, only the wait timeout ends the wait.
         if self.policy.never_hedges {
             return leaves_at(self.read_stamp.at.plus(self.policy.wait_timeout), self.deadline());
         }
+        // Nobody polls the load, so it is overdue at once.
         if self.is_parked() {
             return self.read_stamp.at;
         }
@@ -194,7 +202,8 @@ impl Slot {
 
     /// The current claim, if callers no longer wait for it.
     pub(in crate::engine) fn overdue(&self, now: Tick, hedge_delay: HedgeDelay) -> Option<Arc<Claim>> {
-        self.current.as_ref().filter(|current| now >= current.overdue_at(hedge_delay)).map(Arc::clone)
+        let current = self.current.as_ref()?;
+        if now >= current.overdue_at(hedge_delay) { Some(Arc::clone(current)) } else { None }
     }
 
     /// Whether the key has more loads than hedging allows.
@@ -206,16 +215,17 @@ impl Slot {
 /// Whether a caller should stop waiting for a load that is overdue.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Leaving {
-    /// It may start another load, or join one that another caller has started.
+    /// The caller may start another load, or join one that another caller has started.
     Now,
-    /// Not while the budget of extra loads is used up.
+    /// The caller must wait until the budget of extra loads has room.
     WithPermit,
     /// The key has enough loads.
     Never,
 }
 
 impl Engine {
-    /// For the call `own`, which waits for `claim`. For `is_paid_for`, see `FlightRequest`.
+    /// Whether the call `own` should stop waiting for `claim`, which is overdue. This takes no permit:
+    /// [`Engine::begin`] does that when the call asks again. For `is_paid_for`, see `FlightRequest`.
     pub(crate) fn can_leave(&self, claim: &Claim, own: &Claim, is_paid_for: bool) -> Leaving {
         let key = claim.key.as_ref();
         self.locked(key, |shard, _| match shard.slot(key) {
@@ -228,6 +238,7 @@ impl Engine {
                     Leaving::WithPermit
                 }
             }
+            // New callers no longer join `claim`, so there may be a newer load to join.
             _ => Leaving::Now,
         })
     }
@@ -248,7 +259,8 @@ impl Engine {
         // Increment first, so that two callers cannot both get the last permit.
         let before = self.flights.detached.0.fetch_add(1, Ordering::Relaxed);
         let place = DetachedPlace(Arc::clone(self));
-        (before < self.config.max_detached_loads).then_some(place)
+        // A place beyond the limit is dropped here, which takes the increment back.
+        if before < self.config.max_detached_loads { Some(place) } else { None }
     }
 }
 

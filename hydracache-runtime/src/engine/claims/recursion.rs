@@ -23,15 +23,16 @@ pub(in crate::engine) struct States {
     pub(in crate::engine) value_bytes: AtomicU64,
     pub(in crate::engine) reuse: Reuse,
     pub(in crate::engine) pins: PlainMutex<Option<Pins>>,
-    /// Loads that have lost their caller may go on, but pin nothing.
+    /// The recursion has ended. Its loads that have lost their caller may go on, but pin nothing.
     pub(in crate::engine) has_ended: AtomicBool,
     /// The version of all keys of the function, once the recursion is large.
     pub(in crate::engine) all_keys: OnceLock<Arc<TagVersion>>,
-    /// From then on most states have the same dependencies: these.
+    /// The dependencies that most states share, once the recursion is large.
     pub(in crate::engine) usual: PlainMutex<Option<Arc<Dependencies>>>,
 }
 
 impl States {
+    /// Ends the recursion, and lets the store evict the states that it has pinned.
     #[inline(never)]
     pub(in crate::engine) fn end(&self) {
         self.has_ended.store(true, Relaxed);
@@ -66,12 +67,14 @@ impl Reuse {
         self.is_seen.store(true, Relaxed);
     }
 
+    /// Records the load of a key. A key that is loaded twice was needed twice, which counts like a hit.
     pub(in crate::engine) fn record_load(&self, key_hash: u64) {
         let mut loaded = self.loaded.lock();
         if loaded.len() == MAX_REMEMBERED {
             loaded.clear();
         }
-        if !loaded.insert(key_hash) {
+        let is_new = loaded.insert(key_hash);
+        if !is_new {
             self.record_hit();
         }
     }

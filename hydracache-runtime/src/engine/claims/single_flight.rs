@@ -54,10 +54,10 @@ pub(crate) enum LoadMode {
     WithoutWaiting,
     /// Always start a new load. Others may join it.
     ForceReload,
-    /// The same for a call without the lease of its cluster, or in a dry run. It does not count as a write of
-    /// the key.
+    /// Always start a new load, for a call without the lease of its cluster, or in a dry run. Unlike
+    /// `ForceReload`, the load does not count as a write of the key.
     FromSource,
-    /// The same for a value that the write around the call outdates. Its outcome is private.
+    /// Load a value that the write around the call outdates. The outcome is private.
     InWrite,
     /// Always start a new load. Nobody joins it.
     Unshared,
@@ -77,9 +77,9 @@ pub(crate) enum FlightStart {
     Found(Arc<Entry>),
     /// The key is being loaded. The caller waits.
     Joined(Arc<Claim>),
-    /// The same for a load whose outcome the caller cannot use.
+    /// The key is being loaded, but the caller cannot use that outcome. It waits for the end of the load.
     Queued(Arc<Claim>),
-    /// The caller is the leader of its own claim. It must complete it with an [`Completion`]. A hedged load
+    /// The caller is the leader of its own claim. It must complete it with a [`Completion`]. A hedged load
     /// has a permit.
     Leads(Option<Permit>),
 }
@@ -99,17 +99,20 @@ impl Claim {
     fn begin(&mut self, slot: &Slot, now: Tick, is_hedge: bool) {
         self.read_stamp = ReadStamp { stamp: self.engine.validity.seq(), reading: next_id(), at: now };
         self.epoch = slot.epoch;
+        // The slot counts this load already.
         self.concurrent_loads = slot.loads() - 1;
         self.is_hedge = is_hedge;
     }
 }
 
 impl Engine {
-    /// Begins `own` if nobody loads or writes its key, and nothing was stored since its look-up.
+    /// Begins `own` if nobody loads or writes its key, and nothing was stored since its look-up. Returns
+    /// whether it has begun. If not, [`begin`](Self::begin) decides.
     pub(crate) fn claim(&self, own: &Arc<Claim>) -> bool {
         let mut shard = self.flights.shard(own.key.as_ref()).lock();
-        (own.is_still_absent() || planted(PlantedBug::ClaimAfterWrite))
-            && shard.claim(&own.key, own.read_stamp.stamp, own)
+        // A write that has ended since the look-up leaves no slot, and so no epoch that would stop this load.
+        let is_absent = own.is_still_absent() || planted(PlantedBug::ClaimAfterWrite);
+        is_absent && shard.claim(&own.key, own.read_stamp.stamp, own)
     }
 
     /// Joins a load of the key of `own`, returns a value that was just stored, or begins `own`.
@@ -119,10 +122,13 @@ impl Engine {
     /// If `own` has begun before.
     pub(crate) fn begin(&self, own: &mut Arc<Claim>, request: &FlightRequest) -> FlightStart {
         let now = self.now();
-        let (mut surplus, mut displaced) = (None, Displaced::default());
-        // Dropped after the lock, because that wakes a task.
+        // The overdue load that must make room. It is cancelled after the lock, because that wakes a task.
+        let mut surplus = None;
+        let mut displaced = Displaced::default();
+        // An unused permit is dropped after the lock, for the same reason.
         let mut permit = None;
         let start = lock(self.flights.shard(own.key.as_ref()), &mut displaced, |shard, displaced| {
+            // A refresh that has waited in the queue is void if its entry was replaced or invalidated.
             if let Some(entry) = &request.rejected
                 && request.late_stamp.is_some()
                 && !self.still_holds(own, entry, displaced)
@@ -132,7 +138,8 @@ impl Engine {
             if request.joins
                 && let Some(claim) = self.joinable(shard, own, request, now, &mut permit)
             {
-                // Under the lock, so that the leader finds the flight when it completes its claim.
+                // The flight is created under the lock, so that the leader finds it when it completes its
+                // claim.
                 claim.flight();
                 return FlightStart::Joined(claim);
             }
@@ -141,6 +148,7 @@ impl Engine {
             {
                 return FlightStart::Found(entry);
             }
+            // With `hedge = false`, the call waits for the end of a load that it cannot join.
             if request.queues
                 && let Some(running) = shard.slot(own.key.as_ref()).and_then(|slot| slot.current.as_ref())
                 && now < running.overdue_at(request.hedge_delay)
@@ -149,16 +157,20 @@ impl Engine {
                 running.flight();
                 return FlightStart::Queued(Arc::clone(running));
             }
+            // Nothing spares the call a load, so it becomes a leader.
             let slot = shard.enter(&own.key, own.read_stamp.stamp);
             let overdue = slot.overdue(now, request.hedge_delay);
             let claim = Arc::get_mut(own).expect("before it begins, a claim is known to its call only");
             if let Some(overdue) = &overdue {
                 let _ = claim.rare_or_new().overdue.set(overdue.oldest_beside());
             }
-            let overdue = if request.mode == LoadMode::Shared { overdue } else { None };
-            claim.begin(slot, now, overdue.is_some());
-            claim.read_stamp.stamp = request.late_stamp.unwrap_or(claim.read_stamp.stamp);
-            surplus = if overdue.is_some() && slot.is_crowded() { overdue } else { None };
+            // In the other modes the call would load anyway, so its load is no hedge.
+            let hedged = if request.mode == LoadMode::Shared { overdue } else { None };
+            claim.begin(slot, now, hedged.is_some());
+            if let Some(late_stamp) = request.late_stamp {
+                claim.read_stamp.stamp = late_stamp;
+            }
+            surplus = if hedged.is_some() && slot.is_crowded() { hedged } else { None };
             // A load that everybody may join stays current beside one inside a write.
             let yields = own.write != 0 && slot.current.as_ref().is_some_and(|current| current.write == 0);
             if request.mode != LoadMode::Unshared && !yields {
@@ -166,7 +178,11 @@ impl Engine {
             }
             FlightStart::Leads(permit.take())
         });
-        let without_leader = matches!(start, FlightStart::Leads(_)).then(|| WithoutLeader(own));
+        // Releasing drops values of the user, which may panic. The guard acts only then.
+        let without_leader = match start {
+            FlightStart::Leads(_) => Some(WithoutLeader(own)),
+            _ => None,
+        };
         self.release(displaced);
         mem::forget(without_leader);
         if let Some(surplus) = surplus {
@@ -175,9 +191,12 @@ impl Engine {
         start
     }
 
+    /// Whether `entry` is still the stored entry of the key, is valid, and was not expired by hand since
+    /// `own` took its read stamp. Call it under the lock of the key.
     fn still_holds(&self, own: &Claim, entry: &Arc<Entry>, displaced: &mut Displaced) -> bool {
         let Some(stored) = self.memory.peek(own.key.as_ref()) else { return false };
         let is_same = Arc::ptr_eq(&stored, entry);
+        // This may be the last reference, which must not be dropped under the lock.
         displaced.take(stored);
         is_same
             && !entry.refreshes().was_expired_after(own.read_stamp.stamp)
@@ -185,7 +204,8 @@ impl Engine {
             && self.validity.hold_for(&own.tags, entry)
     }
 
-    /// The current claim of the key, unless its value would be too old for this caller, or the caller hedges.
+    /// The current claim of the key, unless its value would not suit this caller, or the caller hedges. If
+    /// the hedged load needs a permit, that is left in `permit`.
     ///
     /// Both the tags of the claim and those of `own` are checked, because callers of one key may declare
     /// different tags.
@@ -203,21 +223,34 @@ impl Engine {
             && claim.read_stamp.stamp >= request.since
             && self.validity.hold_since(&claim.tags, claim.read_stamp.stamp)
             && self.validity.hold_since(&own.tags, claim.read_stamp.stamp);
-        let has_left = request.timed_out.as_ref().is_some_and(|timed_out| Arc::ptr_eq(timed_out, claim));
-        let joinable = (is_recent || own.shares_recursion_with(claim))
+        let suits = (is_recent || own.shares_recursion_with(claim))
             && claim.type_id == own.type_id
+            // The node that this caller answers may be the one that the load waits for.
             && !(claim.asks_owner && request.answers_peer)
+            // A load inside a write is only for the calls inside that write.
             && (claim.write == own.write || (claim.write == 0 && request.mode == LoadMode::Shared));
-        let is_awaited = (!has_left
-            || (claim.is_awaited_again(now) && now < claim.overdue_at(request.hedge_delay)))
-            && (now < claim.overdue_at(request.hedge_delay) || !slot.has_room_beside(claim));
-        let mut may_hedge = || {
-            request.is_paid_for || claim.is_unattended() || {
-                *permit = own.try_permit(ExtraLoad::Hedge);
-                permit.is_some()
-            }
+        if !suits {
+            return None;
+        }
+
+        let has_left = request.timed_out.as_ref().is_some_and(|timed_out| Arc::ptr_eq(timed_out, claim));
+        let is_awaited = if has_left {
+            // A caller returns to a load that it has left only after another load has failed beside it.
+            claim.is_awaited_again(now) && now < claim.overdue_at(request.hedge_delay)
+        } else {
+            now < claim.overdue_at(request.hedge_delay) || !slot.has_room_beside(claim)
         };
-        (joinable && (is_awaited || !may_hedge())).then(|| Arc::clone(claim))
+        if is_awaited {
+            return Some(Arc::clone(claim));
+        }
+
+        // The caller wants a load of its own. If that is an extra load, it waits on unless it gets a permit.
+        let is_extra_load = !request.is_paid_for && !claim.is_unattended();
+        if !is_extra_load {
+            return None;
+        }
+        *permit = own.try_permit(ExtraLoad::Hedge);
+        if permit.is_some() { None } else { Some(Arc::clone(claim)) }
     }
 
     /// The value that a concurrent load has stored, for a caller that waits for another one.

@@ -27,26 +27,32 @@ impl SourceChoice {
         (unsettled_until, of_start): (Tick, Tick),
         awaits_markers: bool,
     ) -> Self {
+        let of_markers = if awaits_markers { Tick::NEVER } else { Tick::ALWAYS };
         Self {
             clock,
             of_changes: unsettled_until,
             of_start,
-            of_markers: if awaits_markers { Tick::NEVER } else { Tick::ALWAYS }.raw().into(),
+            of_markers: of_markers.raw().into(),
             took_primary: AtomicBool::new(false),
             took_replica: AtomicBool::new(false),
         }
     }
 
+    /// Records until when the replica may lack a change that the markers of the second tier show.
     pub(in crate::engine) fn record_markers(&self, unsettled_until: Tick) {
         self.of_markers.store(unsettled_until.raw(), Ordering::Relaxed);
     }
 
+    /// Chooses the source of one read, and records the choice. The replica is safe outside a write, once it
+    /// has had time to receive all known changes.
     pub(in crate::engine) fn takes_replica(&self, is_in_write: bool) -> bool {
         let is_settled = !is_in_write && self.primary_until() <= Tick::of(&*self.clock);
-        if is_settled { &self.took_replica } else { &self.took_primary }.store(true, Ordering::Relaxed);
+        let taken = if is_settled { &self.took_replica } else { &self.took_primary };
+        taken.store(true, Ordering::Relaxed);
         is_settled
     }
 
+    /// Until when the load must read the primary, for any of the three reasons.
     fn primary_until(&self) -> Tick {
         self.of_changes.max(self.of_start).max(Tick::from_raw(self.of_markers.load(Ordering::Relaxed)))
     }
@@ -65,12 +71,13 @@ impl SourceChoice {
         self.took_primary() && !self.took_replica.load(Ordering::Relaxed)
     }
 
-    /// For the choice of a bulk loader, which also loads the key of `other`.
+    /// Makes a bulk loader read the primary for as long as the key of `other` needs that, because one query
+    /// loads both keys.
     pub(crate) fn include(&self, other: &Self) {
         self.of_markers.fetch_max(other.primary_until().raw(), Ordering::Relaxed);
     }
 
-    /// For a key of a bulk load, after its loader has returned.
+    /// Copies what a bulk `loader` has chosen to one of its keys. Call it after that loader has returned.
     pub(crate) fn follow(&self, loader: &Self) {
         self.took_primary.store(loader.took_primary(), Ordering::Relaxed);
         self.took_replica.store(loader.took_replica.load(Ordering::Relaxed), Ordering::Relaxed);

@@ -16,7 +16,9 @@ impl Claim {
         if self.engine.observer().is_none() {
             return;
         }
+        // Without a limit, the wait counts from the end of the previous one, or from the start of the load.
         let waited = self.add_sharing(u64::MAX);
+        // A load in the background delays neither the program nor the loads around its former caller.
         if is_awaited && self.cancellation().is_none() {
             self.engine.profile(self.counters.as_ref()).add_sharing(waited / keys as u64);
             for outer in std::iter::successors(self.parent(), |claim| claim.parent()).take(MAX_OUTER_LOADS) {
@@ -32,10 +34,13 @@ impl Claim {
         }
     }
 
-    /// Adds a wait that ends now. Returns the part of it that overlaps no earlier one.
+    /// Adds a wait of at most `nanos` that ends now. Returns the part of it that overlaps no earlier wait.
+    /// Only that part counts, because nested calls may wait at the same time.
     fn add_sharing(&self, nanos: u64) -> u64 {
-        let (rare, now) = (self.rare_or_new(), self.engine.now().nanos_since(self.read_stamp.at));
-        let new = nanos.min(now.saturating_sub(rare.sharing_until.fetch_max(now, Ordering::Relaxed)));
+        let rare = self.rare_or_new();
+        let now = self.engine.now().nanos_since(self.read_stamp.at);
+        let end_of_previous = rare.sharing_until.fetch_max(now, Ordering::Relaxed);
+        let new = nanos.min(now.saturating_sub(end_of_previous));
         rare.sharing.fetch_add(new, Ordering::Relaxed);
         new
     }
