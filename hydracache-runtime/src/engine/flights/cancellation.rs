@@ -27,6 +27,7 @@ impl Cancellation {
 
     /// Cancels the load. Do not call it under a lock, because it wakes a task.
     pub(crate) fn cancel(&self) {
+        // The flag is set before the wake-up, so that the woken load sees it.
         self.cancelled.store(true, Ordering::Release);
         self.wake();
     }
@@ -40,7 +41,8 @@ impl Cancellation {
         self.cancelled.load(Ordering::Acquire)
     }
 
-    /// Wakes when the load is cancelled or no longer has waiters. Check both after this call.
+    /// Returns a listener that wakes when the load is cancelled or no longer has waiters. Check both after
+    /// this call, because the listener misses what has happened before it.
     pub(crate) fn listen(&self) -> EventListener {
         self.event.listen()
     }

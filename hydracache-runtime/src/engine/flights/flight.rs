@@ -23,15 +23,20 @@ impl Flight {
         Self { result: OnceLock::new(), news: Event::new(), waiters: AtomicU64::new(0) }
     }
 
-    /// The result, or a listener that wakes when there is one or other news.
-    pub(crate) fn result_or_wait(&self) -> Result<&FlightResult, EventListener> {
+    /// Returns the result, or else a listener that wakes when there is a result or other news.
+    pub(crate) fn result_or_wait(&self) -> FlightState<'_> {
         if let Some(result) = self.result.get() {
-            return Ok(result);
+            return FlightState::Finished(result);
         }
         let listener = self.news.listen();
-        // Either this waiter sees the news, or the other side sees this flight and its listener.
+        // This fence pairs with the one in `Claim::wake_waiters`. Either this waiter sees the news, or the
+        // other side sees this flight and its listener.
         fence(Ordering::SeqCst);
-        self.result.get().ok_or(listener)
+        // The load may have finished just before the listener existed, and would then never wake it.
+        match self.result.get() {
+            Some(result) => FlightState::Finished(result),
+            None => FlightState::Running(listener),
+        }
     }
 
     /// The number of waiters that sleep.
@@ -44,10 +49,18 @@ impl Flight {
         self.news.notify(usize::MAX);
     }
 
+    /// Gives the result to the waiters, and wakes them.
     pub(crate) fn finish(&self, result: FlightResult) {
         let _ = self.result.set(result);
         self.wake();
     }
+}
+
+/// What a waiter sees when it looks at a flight.
+pub(crate) enum FlightState<'a> {
+    Finished(&'a FlightResult),
+    /// The listener wakes when the flight has a result or other news.
+    Running(EventListener),
 }
 
 /// How a loader has returned.
@@ -80,7 +93,7 @@ impl FlightResult {
             Self::Done(Outcome::Value, _) if has_entry => Some(MissReason::Overtaken),
             Self::Done(Outcome::Value | Outcome::Absent, _) => Some(MissReason::NotStored),
             Self::Done(..) | Self::Panicked => Some(MissReason::Error),
-            // That says nothing about the key.
+            // A load that was given up says nothing about the key.
             Self::Abandoned => None,
         }
     }

@@ -58,7 +58,7 @@ impl<C> Flights<C> {
         self.shards.iter()
     }
 
-    /// No running load or write intent has an earlier read stamp.
+    /// A lower bound for the read stamps of all running loads and write intents. `None` if there are none.
     pub(crate) fn oldest_stamp(&self) -> Option<u64> {
         self.all().filter_map(|shard| shard.lock().slots.iter().map(|slot| slot.since).min()).min()
     }
@@ -80,7 +80,8 @@ impl<C> Slot<C> {
         Self { key, since, epoch: 0, answered: 0, users: 0, current: None, intents: 0, contested: false }
     }
 
-    /// Outdates the loads that began before this one. Its entry cannot do that: it may be evicted first.
+    /// Outdates the loads that began before the one with this `reading`. The entry of that load cannot do
+    /// this, because it may be evicted before they end.
     pub(crate) fn record_answer(&mut self, reading: u64) {
         self.answered = self.answered.max(reading);
     }
@@ -156,12 +157,15 @@ impl<C> Shard<C> {
     /// Records that a load of `key` has changed the store. If a write intent is open, nobody knows whether
     /// the load read the source before or after that write, so the intent must not store its value.
     pub(crate) fn record_load(&mut self, key: KeyRef<'_>) {
-        if let Some(slot) = self.slot(key).filter(|slot| slot.intents > 0) {
+        if let Some(slot) = self.slot(key)
+            && slot.intents > 0
+        {
             slot.epoch += 1;
         }
     }
 
-    /// Opens a write intent and returns the current epoch.
+    /// Announces a write of `key` whose value is not known yet. Returns the current epoch, which
+    /// [`close_intent`](Self::close_intent) needs.
     pub(crate) fn open_intent(&mut self, key: &StoreKey, stamp: u64) -> u64 {
         let slot = self.enter(key, stamp);
         slot.intents += 1;
@@ -175,12 +179,14 @@ impl<C> Shard<C> {
         self.leave(key, |slot| {
             undisturbed = slot.epoch == epoch && !slot.contested;
             slot.intents -= 1;
+            // The doubt about the order lasts until the last of the overlapping intents is closed.
             slot.contested &= slot.intents > 0;
         });
         undisturbed
     }
 
-    /// Removes a user from the slot of `key`. After the last one, returns the key of the slot.
+    /// Removes a user from the slot of `key`, after `leaving` has changed that slot. The last user also
+    /// removes the slot and gets its key, so that it can store an entry without cloning a key.
     #[inline]
     pub(crate) fn leave(&mut self, key: KeyRef<'_>, leaving: impl FnOnce(&mut Slot<C>)) -> Option<StoreKey> {
         let found = self.slots.find_entry(key.hash(), |slot| slot.key.as_ref() == key);
@@ -189,6 +195,10 @@ impl<C> Shard<C> {
         let slot = occupied.get_mut();
         leaving(slot);
         slot.users -= 1;
-        (slot.users == 0).then(|| occupied.remove().0.key)
+        if slot.users > 0 {
+            return None;
+        }
+        let (removed, _) = occupied.remove();
+        Some(removed.key)
     }
 }
