@@ -24,9 +24,10 @@ use crate::load::{Loaded, commit};
 pub(in crate::load) enum Taken {
     /// The load has ended with this value.
     Value(Loaded),
-    /// The same for a value that the caller or a later hit is going to refresh.
+    /// The load has ended with a value that the caller or a later hit is going to refresh.
     Due(Loaded),
-    /// Look again. If there is a `meanwhile`, do so without the caller.
+    /// The value was not fresh enough, so the leader must look again. If the caller has got a value for the
+    /// `meanwhile`, the leader does so without it.
     Outdated,
     /// The loader must run.
     Missing,
@@ -38,7 +39,8 @@ type TakeValue = fn(&mut Leader, Unfinished, RemoteValue, bool) -> Taken;
 pub(crate) const TAKE_VALUE: &(dyn Any + Send + Sync) = &(Leader::take_value as TakeValue);
 
 impl Leader {
-    /// `may_continue`: the load can go on after its caller has got a value.
+    /// Acts on the result of a look into other processes. `may_continue` says that the load can go on after
+    /// its caller has got a value.
     pub(in crate::load) fn take_found(&mut self, found: Elsewhere, may_continue: bool) -> Taken {
         match found {
             Elsewhere::InMemory(entry) => {
@@ -49,6 +51,7 @@ impl Leader {
                 Taken::Value(self.with_age(entry, Source::Joined))
             }
             Elsewhere::Found(value, found) => {
+                // This calls `take_value`, but through a pointer, for the reason given at `TAKE_VALUE`.
                 let take = *found.take.downcast_ref::<TakeValue>().expect("it is `TAKE_VALUE`");
                 take(self, value, found, may_continue)
             }
@@ -60,52 +63,63 @@ impl Leader {
         }
     }
 
+    /// Applies the table at the top of this file to a value that another process has loaded.
     fn take_value(&mut self, value: Unfinished, mut found: RemoteValue, may_continue: bool) -> Taken {
+        // The hook of the call does not run again if it has run during the look-up.
         let mut described = match found.overrides.take().and_then(|known| known.downcast().ok()) {
             Some(overrides) => self.describe_with(Some(*overrides)),
             None => self.describe(&value),
         };
         described.spec.life = Some(found.life);
+
+        // A due value is refreshed by this load if that can go on, or else by a caller that has offered to.
         let has_caller = self.claim.refreshes.is_none();
-        let due = match &self.extras {
+        let left_to_caller = match &self.extras {
             Some(extras) if !may_continue => extras.looking.due.clone(),
             _ => None,
         };
-        let may_refresh = has_caller && (may_continue || due.is_some());
-        let decision =
-            match decide(described.spec.times(self.claim.read_stamp), &self.claim.policy, found.life.read_at)
-            {
-                // The owner has decided by the same policy.
-                _ if found.source == Source::Owner => Decision::Hit,
-                Decision::HitAndRefresh if !may_refresh => Decision::Hit,
-                Decision::StaleAndRefresh if !may_refresh => Decision::Load,
-                decision => decision,
-            };
+        let may_refresh = has_caller && (may_continue || left_to_caller.is_some());
+        let times = described.spec.times(self.claim.read_stamp);
+        let decision = match decide(times, &self.claim.policy, found.life.read_at) {
+            // The owner has decided by the same policy.
+            _ if found.source == Source::Owner => Decision::Hit,
+            Decision::HitAndRefresh if !may_refresh => Decision::Hit,
+            Decision::StaleAndRefresh if !may_refresh => Decision::Load,
+            decision => decision,
+        };
         if decision == Decision::Hit {
             return Taken::Value(self.commit_found(value, &mut described, found));
         }
+
+        // A stale value is served only while the store holds it, so that an invalidation can end it.
         let (entry, is_stored) = self.keep_older_value(value, described, found);
         let is_served = is_stored
             && (decision != Decision::Load || (may_continue && self.claim.skips_soft_timeout(&entry)))
             && allows_refresh(self.claim.key.as_ref(), &entry);
-        let meanwhile = match (is_served.then(|| self.serve_due(&entry, decision)), due) {
-            (Some(served), Some(due)) => {
+        let mut meanwhile = None;
+        if is_served {
+            let served = self.serve_due(&entry, decision);
+            if let Some(due) = left_to_caller {
                 *due.lock() = Some(entry);
                 self.claim.abandon(FlightResult::Abandoned);
                 return Taken::Due(served);
             }
-            (Some(served), None) if !self.become_refresh(&entry) => {
+            let goes_on = self.become_refresh(&entry);
+            if !goes_on {
                 self.claim.abandon(FlightResult::Abandoned);
                 return Taken::Due(served);
             }
-            (served, _) => served,
-        };
+            meanwhile = Some(served);
+        }
         let looking = &mut self.extras.get_or_insert_default().looking;
-        (looking.outdated, looking.count, looking.meanwhile) = (Some(entry), looking.count + 1, meanwhile);
+        looking.outdated = Some(entry);
+        looking.count += 1;
+        looking.meanwhile = meanwhile;
         Taken::Outdated
     }
 
-    /// Whether the load goes on as a refresh. One that must wait for its permit gives up its claim.
+    /// Turns the load into a refresh of `entry`. Returns `false` if the budget allows none. A refresh that
+    /// must wait for its permit gives up its claim, so that no miss waits for the queue.
     fn become_refresh(&mut self, entry: &Arc<Entry>) -> bool {
         let Some(refreshing) = self.claim.ask_to_refresh(std::slice::from_ref(entry)) else { return false };
         if refreshing.must_wait() {
@@ -117,13 +131,15 @@ impl Leader {
         true
     }
 
+    /// Commits a fresh value of another process as the outcome of the load.
     fn commit_found(&mut self, value: Unfinished, described: &mut Described, found: RemoteValue) -> Loaded {
         let id = found.record;
         let (record, source) = self.record_of_value(value, described, Some(found));
-        if source == Source::Tier && self.claim.refreshes.is_none() {
-            self.claim.count(Count::TierHit);
-        }
+        // A background refresh has no caller, so it is no hit and has spared nobody a load.
         if self.claim.refreshes.is_none() {
+            if source == Source::Tier {
+                self.claim.count(Count::TierHit);
+            }
             self.claim.record_shared_value();
         }
         let entry = commit(self, record);
@@ -133,14 +149,17 @@ impl Leader {
         self.with_age(entry, source)
     }
 
-    /// Returns the entry, and whether it is in the memory now.
+    /// Stores a value that is not fresh enough to end the load, so that callers can get it as a stale one.
+    /// The claim stays open. Returns the entry, and whether the memory has taken it.
     fn keep_older_value(
         &self,
         value: Unfinished,
         described: Described,
         found: RemoteValue,
     ) -> (Arc<Entry>, bool) {
-        let (Described { mut spec, wanted, lacks_tags, .. }, claim) = (described, &self.claim);
+        let Described { mut spec, wanted, lacks_tags, .. } = described;
+        let claim = &self.claim;
+        // The `false` says that the value is not the outcome of the load.
         (found.limit)(claim, &mut spec, false);
         let built = self.user_code(|| {
             claim.engine.entry(claim.key.as_key(), value, claim.stamp_of_older_value(), &mut spec)
@@ -161,6 +180,7 @@ impl Leader {
         (entry, is_stored)
     }
 
+    /// Counts and returns a value of the second tier that is stale, or due for a refresh.
     fn serve_due(&self, entry: &Arc<Entry>, decision: Decision) -> Loaded {
         self.claim.count(Count::TierHit);
         self.claim.engine.track_entry(self.claim.key.as_key(), entry);

@@ -18,7 +18,8 @@ use crate::load::{Answer, Failure, Loaded, Request};
 
 /// Call [`cancel`](Self::cancel) before dropping one that is not ready.
 pub(in crate::load) struct Loading {
-    /// First, so that other processes learn of a cancelled load before the waiters here.
+    /// This field is dropped first, so that other processes learn of a cancelled load before the waiters here
+    /// do.
     remote: Option<Remote>,
     leader: Leader,
     frame: LoaderFrame,
@@ -81,6 +82,7 @@ impl Loading {
         if self.is_remote()
             && let Some(found) = ready!(self.poll_remote(loader, context))
         {
+            // Another process had the value, so the future that `start` has created is not needed.
             self.frame.cancel(loader.body());
             return Poll::Ready(found);
         }
@@ -90,11 +92,13 @@ impl Loading {
             leader.claim.detach(&Cancellation::new(false));
         }
         if self.frame.call(|| loader.poll(leader.claim.key.as_key(), context)).is_ready() {
+            // Only an async load can have moved to another task.
             if !self.blocks {
                 leader.check_context();
             }
             return Poll::Ready(leader.finish(self.frame.span(), loader));
         }
+        // The loader waits, so the load is pending unless one of its limits stops it.
         let error = match ready!(self.limits.poll(std::slice::from_ref(&*leader.claim), true, context)) {
             Stopped::AtLoadTimeout => leader.time_out(self.frame.span()),
             Stopped::WithoutCaller(error) => error,
@@ -105,17 +109,19 @@ impl Loading {
 
     /// The first half of [`poll`](Self::poll) for a blocking loader. See `shallow.rs`.
     pub(in crate::load) fn run_blocking(&mut self, loader: &mut dyn Loader) {
-        let (key, mut context) = (self.leader.claim.key.as_key(), Context::from_waker(Waker::noop()));
+        let key = self.leader.claim.key.as_key();
+        let mut context = Context::from_waker(Waker::noop());
         let polled = self.frame.call(|| loader.poll(key, &mut context));
         debug_assert!(polled.is_ready(), "a blocking loader does not wait");
     }
 
-    /// The second half.
+    /// The second half of [`poll`](Self::poll) for a blocking loader: commits its outcome.
     pub(in crate::load) fn finish(&mut self, loader: &mut dyn Loader) -> Answer {
         self.leader.finish(self.frame.span(), loader)
     }
 
-    /// `None`: the loader must run.
+    /// Asks other processes until they have a value that is fresh enough, or none. Ready with the answer of
+    /// the call, or with `None` if the loader must run.
     fn poll_remote(&mut self, loader: &mut dyn Loader, context: &mut Context<'_>) -> Poll<Option<Answer>> {
         loop {
             let found = match &mut self.remote {
@@ -137,6 +143,8 @@ impl Loading {
                     None
                 }
             };
+            // The caller must get its value first, see `take_meanwhile`. No waker is needed, because the
+            // background task polls the load when it adopts it.
             if self.leader.extras.as_ref().is_some_and(|extras| extras.looking.meanwhile.is_some()) {
                 return Poll::Pending;
             }
@@ -150,15 +158,16 @@ impl Loading {
         self.leader.extras.as_mut()?.looking.meanwhile.take()
     }
 
-    /// Counts the load as an extra load, unless it is one already.
+    /// Counts the load as an extra load, unless it is one already: a hedged load, or a refresh.
     pub(in crate::load) fn outlast_soft_timeout(&mut self, stale: &Arc<Entry>) {
         let extras = self.leader.extras.get_or_insert_default();
-        if extras.permit.is_none() {
-            extras.refreshing.get_or_insert_with(|| self.leader.claim.outlast_soft_timeout(stale));
+        if extras.permit.is_none() && extras.refreshing.is_none() {
+            extras.refreshing = Some(self.leader.claim.outlast_soft_timeout(stale));
         }
     }
 
-    /// The rest of a load that has given up its claim, because its refresh must wait for a permit.
+    /// Takes what a new refresh needs from a load that has given up its claim, because it must wait for a
+    /// permit. `None` for any other load.
     pub(in crate::load) fn take_late_refresh(
         &mut self,
     ) -> Option<(Request, Option<Box<Extras>>, Refreshing)> {

@@ -39,14 +39,16 @@ impl OpenClaim {
         self.emit(CacheEventKind::LoadStarted, None);
     }
 
-    /// The caller must then complete the claim.
+    /// Marks the claim as finished, so that dropping it does nothing, and returns which kind of load stores
+    /// its entry. The caller must then complete the claim.
     #[inline]
     pub(in crate::load) fn close(&mut self) -> StoredBy {
         self.is_finished = true;
         if self.refreshes.is_some() { StoredBy::Refresh } else { StoredBy::Load }
     }
 
-    /// For a value that an invalidation has overtaken.
+    /// Counts a value that an invalidation has overtaken, and keeps it for a running recursion. A cache that
+    /// is switched off refuses every value, which is no discard.
     #[cold]
     pub(in crate::load) fn record_discard(&self, entry: &Arc<Entry>) {
         if !self.engine.validity.is_off() {
@@ -71,7 +73,7 @@ impl OpenClaim {
         self.engine.emit(kind, origin, self.key.as_key(), entry);
     }
 
-    /// Call it after a look into other processes for this many `keys` at once.
+    /// Records the time of a look into other processes, which has served this many `keys` at once.
     pub(in crate::load) fn record_look(&self, keys: usize) {
         self.record_sharing(keys, self.refreshes.is_none());
     }
@@ -82,9 +84,11 @@ impl OpenClaim {
         self.record_time(took, self.refreshes.is_none());
     }
 
+    /// Tells the reports of a failed load. The `error` is printed only if the cache is observed.
     pub(in crate::load) fn record_failure(&self, error: impl FnOnce() -> Option<String>) {
         if self.engine.observer().is_some() {
-            let (function, error) = (self.counters.as_ref(), error());
+            let function = self.counters.as_ref();
+            let error = error();
             self.engine.tell(&Fact::LoadFailure { function, key: &self.key, error: error.as_deref() });
         }
     }
@@ -103,18 +107,19 @@ impl OpenClaim {
 
 impl Drop for OpenClaim {
     fn drop(&mut self) {
-        if !self.is_finished {
-            let panicked = std::thread::panicking();
-            self.count(if panicked { Count::LoadPanic } else { Count::Cancelled });
-            if panicked {
-                self.record_failure(|| Some("the loader panicked".to_owned()));
-            }
-            // A panic says that the source may have a problem. A dropped caller says nothing about the
-            // source.
-            if self.refreshes.is_some() || panicked {
-                self.back_off();
-            }
-            self.abandon(if panicked { FlightResult::Panicked } else { FlightResult::Abandoned });
+        if self.is_finished {
+            return;
         }
+        let panicked = std::thread::panicking();
+        self.count(if panicked { Count::LoadPanic } else { Count::Cancelled });
+        if panicked {
+            self.record_failure(|| Some("the loader panicked".to_owned()));
+        }
+        // A panic, or a refresh that was stopped, says that the source may have a problem. A dropped caller
+        // says nothing about the source.
+        if self.refreshes.is_some() || panicked {
+            self.back_off();
+        }
+        self.abandon(if panicked { FlightResult::Panicked } else { FlightResult::Abandoned });
     }
 }

@@ -1,0 +1,137 @@
+//! The parts of step 5, [`commit`](super::commit): who gets the outcome of a load, and in which order.
+//!
+//! `engine/claims/commit.rs` decides whether the memory takes it.
+
+use super::leader::{Leader, Place, Record};
+use crate::base::fault_injection::{PlantedBug, planted};
+use crate::base::sync::Arc;
+use crate::dependency::Written;
+use crate::engine::context::frame;
+use crate::engine::flights::{FlightResult, Outcome};
+use crate::engine::{Claim, Completion, Initiator, Scope};
+use crate::entry::Entry;
+use crate::entry::cached::Source;
+use crate::lease::SeenMarkers;
+
+/// What is left to do with an outcome after the memory and the waiters have had it.
+enum Sequel {
+    /// The memory has refused an error or an absence. A running recursion keeps it, or it would load it again
+    /// for each path to it.
+    KeepForRecursion,
+    /// Other processes get the value.
+    ShareValue,
+    /// Other processes learn that there is no value to cache.
+    ShareAbsence,
+    Nothing,
+}
+
+/// Commits the outcome of an ordinary load: first in this process, then in the second tier if there is one.
+#[inline]
+pub(super) fn commit_load(leader: &mut Leader, record: Record, entry: &Arc<Entry>) {
+    let Record { place, is_answer, .. } = record;
+    let has_value = record.has_value();
+    let write = leader.remote_write.take();
+    let stored = store_and_pass_on(leader, record, entry);
+    let is_refused = place == Place::Memory && !stored;
+
+    let sequel = if is_refused && !has_value {
+        Sequel::KeepForRecursion
+    } else if is_refused {
+        // The memory refuses a value for any invalidation since the claim. The tier may still take it,
+        // because its markers were read later, and only the invalidations after them can have outdated the
+        // value.
+        if leader.shares_refused(write.as_deref(), entry) { Sequel::ShareValue } else { Sequel::Nothing }
+    } else if has_value && matches!(place, Place::Memory | Place::Tier) {
+        Sequel::ShareValue
+    } else if is_answer
+        || (matches!(place, Place::Memory | Place::Waiters) && leader.error_needs_markers(entry))
+    {
+        Sequel::ShareAbsence
+    } else {
+        Sequel::Nothing
+    };
+    match sequel {
+        Sequel::KeepForRecursion => leader.claim.keep_for_recursion(entry),
+        Sequel::ShareValue => leader.share(write, entry),
+        Sequel::ShareAbsence => leader.share_absence(write, entry),
+        Sequel::Nothing => {}
+    }
+}
+
+/// Commits the answer of a `refresh`, which is also a write: it outdates all other values of the key, and
+/// what was made of them.
+#[cold]
+pub(super) fn commit_refresh(leader: &mut Leader, record: Record, entry: &Arc<Entry>) {
+    let claim = Arc::clone(&leader.claim);
+    let Claim { engine, key, .. } = &*claim;
+    // `overwrite` runs this as the change of its write. The result is what the second tier may store.
+    let change_memory = || {
+        engine.outdate_fills(key);
+        // This guard spans the change of the memory, for the entries that were made of the old value.
+        let _writing = engine.writing(Written::Value(key.as_key()));
+        let place = record.place;
+        let has_value = record.has_value();
+        let write = leader.remote_write.take();
+        let stored = store_and_pass_on(leader, record, entry);
+        if engine.remote().is_some() {
+            // A call that began later may have got an older value from another process.
+            engine.keep_only(key, entry);
+        }
+        engine.tell_checkers(Scope::Key, key.as_key(), Initiator::Caller);
+        let is_for_tier = has_value && (stored || place == Place::Tier);
+        if is_for_tier {
+            return write.map(|write| (*write, Arc::clone(entry)));
+        }
+        // The tier does not get this entry, so it has no markers there, and no lease.
+        entry.begin_lease(None, SeenMarkers::default());
+        None
+    };
+    engine.overwrite(key, Some(&claim), change_memory).fire();
+}
+
+/// Ends the claim, and gives its outcome to all in this process: the memory, the waiters, the audit, and the
+/// loader around the call. Returns whether the memory has taken the entry.
+#[inline(never)]
+fn store_and_pass_on(leader: &mut Leader, record: Record, entry: &Arc<Entry>) -> bool {
+    let has_value = record.has_value();
+    let by = leader.claim.close();
+    let Record { outcome, entry: for_waiters, place, is_answer } = record;
+    let claim = &leader.claim;
+    let engine = &claim.engine;
+    let key = claim.key.as_key();
+    let is_cacheable =
+        has_value || (matches!(outcome, Outcome::Failed(Some(_))) && claim.settings.errors.is_some());
+    let result = if place == Place::Caller {
+        // What the loader around the call makes of a private outcome is private too. The waiters must not see
+        // it, so they load for themselves.
+        frame::keep_private();
+        FlightResult::Abandoned
+    } else {
+        FlightResult::Done(outcome, for_waiters)
+    };
+    let mut completion = Completion::new(claim, result);
+    let for_memory = if place == Place::Memory { Some(entry) } else { None };
+    let stored = completion.store(for_memory, is_answer, by);
+    if place == Place::Caller && is_cacheable {
+        // This comes before the waiters are woken, because those in the same recursion may take the entry.
+        claim.keep_for_recursion(entry);
+    }
+    completion.notify();
+    if is_cacheable {
+        claim.count_state(entry);
+    }
+    if stored && let Some(checker) = engine.checker() {
+        checker.loaded(&leader.checked(entry, Source::Loaded));
+    }
+    // The loader around the call depends on every outcome, even on an error.
+    if has_value || !planted(PlantedBug::FailureWithoutRecord) {
+        engine.track_entry(key, entry);
+    }
+    // Only a value that was meant for the memory, or is private, can have been lost to a write of its loader.
+    let is_not_lost = stored || !has_value || matches!(place, Place::Tier | Place::Waiters);
+    claim.check_own_writes(is_not_lost);
+    if place == Place::Memory && has_value && !stored {
+        claim.record_discard(entry);
+    }
+    stored
+}
