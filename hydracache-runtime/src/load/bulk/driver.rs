@@ -53,7 +53,7 @@ pub(crate) struct BulkDriver<K, E, L, F, S, V> {
 /// The part of a call that does not know its loader.
 pub(crate) struct Keys<K, E> {
     pub(crate) run: BulkRun,
-    /// They must be distinct, and in the order in which the run has got them.
+    /// The keys must be distinct, and in the order in which the run has got them.
     pub(crate) all: Vec<K>,
     pub(crate) errors: ErrorCloner<E>,
 }
@@ -107,16 +107,20 @@ where
 
 impl<K, E, L, F, S, V> Drop for BulkDriver<K, E, L, F, S, V> {
     fn drop(&mut self) {
-        if let (Some(_), detach) = (&self.body.future, self.detach)
-            && let Some(orphan) = self.keys.run.leave(&mut self.body)
-            && let Some(detach) = detach
-        {
-            orphan.1.spawn(detach(self, orphan.0));
+        // Without a future of the loader, there is nothing to cancel or to continue.
+        if self.body.future.is_none() {
+            return;
+        }
+        let Some(orphan) = self.keys.run.leave(&mut self.body) else { return };
+        if let Some(detach) = self.detach {
+            let (run, task) = *orphan;
+            task.spawn(detach(self, run));
         }
     }
 }
 
 impl<K: Eq + Hash + Clone, E> Keys<K, E> {
+    /// Lends the keys and the loader to the run for one poll. At the end, pairs each key with its value.
     fn poll(
         &mut self,
         body: &mut dyn BulkSource<K, E>,
@@ -126,6 +130,7 @@ impl<K: Eq + Hash + Clone, E> Keys<K, E> {
         let mut loader = Lent { keys: &self.all, body, rows: Values::default(), error };
         let Poll::Ready(result) = self.run.poll(&mut loader, context) else { return Poll::Pending };
         let entries = result.map_err(|failure| loader.error.take(&failure))?;
+        // The loader borrows the keys, which are moved out next.
         drop(loader);
         let pairs = std::mem::take(&mut self.all).into_iter().zip(entries);
         Poll::Ready(Ok(pairs.filter_map(|(key, entry)| Some((key, entry?))).collect()))
@@ -160,6 +165,7 @@ where
     }
 
     fn poll(&mut self, rows: &mut Values<K, Unfinished>, context: &mut Context<'_>) -> Poll<Result<(), E>> {
+        // The future is in a local, so that it is dropped as soon as it returns or panics.
         let Some(mut future) = self.future.take() else { unreachable!("the loader was started") };
         match future.as_mut().poll(context) {
             Poll::Ready(Ok(all)) => {
@@ -202,8 +208,14 @@ impl<K: Eq + Hash + Clone, E> BulkLoader for Lent<'_, K, E> {
     }
 
     fn poll(&mut self, context: &mut Context<'_>) -> Poll<bool> {
-        let polled = self.body.poll(&mut self.rows, context);
-        polled.map(|result| result.map_err(|error| self.error.error = Some(error)).is_ok())
+        match self.body.poll(&mut self.rows, context) {
+            Poll::Ready(Ok(())) => Poll::Ready(true),
+            Poll::Ready(Err(error)) => {
+                self.error.error = Some(error);
+                Poll::Ready(false)
+            }
+            Poll::Pending => Poll::Pending,
+        }
     }
 
     fn take_row(&mut self, position: usize) -> Option<Unfinished> {
@@ -216,7 +228,9 @@ impl<K: Eq + Hash + Clone, E> BulkLoader for Lent<'_, K, E> {
 
     fn store_rows(&mut self, read_stamp: ReadStamp, report: &dyn Fn(Error)) {
         for (key, value) in self.rows.drain() {
-            self.body.store(key, value, read_stamp).err().map(report);
+            if let Err(error) = self.body.store(key, value, read_stamp) {
+                report(error);
+            }
         }
     }
 

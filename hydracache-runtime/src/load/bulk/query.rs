@@ -20,7 +20,7 @@ pub(super) type Leaders = Vec<(usize, Leader)>;
 
 pub(super) struct Query {
     leaders: Leaders,
-    /// The youngest one is first. It stands for the loader.
+    /// The claims of the leaders. The youngest one is first, and stands for the loader.
     pub(super) claims: Vec<Arc<Claim>>,
     /// Taken before the source is read. Used for values of keys that were not requested.
     read_stamp: ReadStamp,
@@ -29,8 +29,16 @@ pub(super) struct Query {
     limits: Limits,
 }
 
+/// How the loader of a query has ended.
+enum Ended {
+    WithRows,
+    WithError,
+    Stopped(Stopped),
+}
+
 impl Query {
-    /// Creates the future of the loader. There must be a leader.
+    /// Creates the future of the loader for the keys of `leaders`, which must not be empty. Fails if these
+    /// keys need themselves without end.
     pub(super) fn start(
         leaders: Leaders,
         options: BulkOptions,
@@ -47,7 +55,8 @@ impl Query {
         for claim in &claims {
             claims[0].load_for(claim);
         }
-        let (read_stamp, first) = (claims[0].engine.read_stamp(), &leaders[0].1.claim);
+        let read_stamp = claims[0].engine.read_stamp();
+        let first = &leaders[0].1.claim;
         if first.refreshes.is_some() {
             // The callers already have values, so the cache must stop a refresh that hangs.
             let cancellation = Cancellation::new(false);
@@ -67,24 +76,36 @@ impl Query {
         loader: &mut dyn BulkLoader,
         context: &mut Context<'_>,
     ) -> Poll<Result<ByPosition, Failure>> {
-        let returned = match self.frame.call(|| loader.poll(context)) {
-            Poll::Ready(has_rows) => Ok(has_rows),
-            Poll::Pending => Err(ready!(self.limits.poll(&self.claims, self.options.uses_policy, context))),
+        let ended = match self.frame.call(|| loader.poll(context)) {
+            Poll::Ready(true) => Ended::WithRows,
+            Poll::Ready(false) => Ended::WithError,
+            Poll::Pending => {
+                Ended::Stopped(ready!(self.limits.poll(&self.claims, self.options.uses_policy, context)))
+            }
         };
+        // Each commit reads the dependencies of its own claim, so this comes first.
         self.follow_loader();
-        let (leaders, span) = (&mut self.leaders, self.frame.span());
-        let error = match returned {
-            Ok(true) => return Poll::Ready(Ok(self.commit_rows(loader))),
-            Ok(false) => {
+        let leaders = &mut self.leaders;
+        let span = self.frame.span();
+        let error = match ended {
+            Ended::WithRows => return Poll::Ready(Ok(self.commit_rows(loader))),
+            Ended::WithError => {
                 // All keys have the same error, so it is recorded once.
                 let failed = leaders[0].1.examine(span, loader.error());
-                leaders.drain(..).for_each(|(_, mut leader)| leader.commit_failure(failed.clone()));
+                for (_, mut leader) in leaders.drain(..) {
+                    leader.commit_failure(failed.clone());
+                }
                 return Poll::Ready(Err(Failure::Loader));
             }
-            Err(Stopped::WithoutCaller(error)) => error,
-            Err(Stopped::AtLoadTimeout) => {
-                let errors = leaders.drain(..).map(|(_, mut leader)| leader.time_out(span));
-                errors.reduce(|first, _| first).expect("a load has a key")
+            Ended::Stopped(Stopped::WithoutCaller(error)) => error,
+            Ended::Stopped(Stopped::AtLoadTimeout) => {
+                // Each key commits its own timeout, and the caller gets that of the first one.
+                let mut first_error = None;
+                for (_, mut leader) in leaders.drain(..) {
+                    let error = leader.time_out(span);
+                    first_error.get_or_insert(error);
+                }
+                first_error.expect("a load has a key")
             }
         };
         self.frame.cancel(loader.body());
@@ -94,6 +115,7 @@ impl Query {
     /// Makes each key depend on all that the loader has read.
     fn follow_loader(&self) {
         let Self { leaders, claims, .. } = self;
+        // If the loader has lost the context of its call, the keys inherit that its outcome is private.
         if let Some((_, leader)) = leaders.iter().find(|(_, leader)| Arc::ptr_eq(&leader.claim, &claims[0])) {
             leader.check_context();
         }
@@ -103,22 +125,27 @@ impl Query {
         }
     }
 
+    /// Commits a value or an absence for each key, and stores the rows that nobody has asked for if that is
+    /// safe. Returns the values of the requested keys.
     fn commit_rows(&mut self, loader: &mut dyn BulkLoader) -> ByPosition {
-        let (claim, first) = (&self.claims[0], &self.leaders[0].1);
-        // A fill has no dependencies, does not know of the writes around its load, and had no say in its
-        // source.
+        let claim = &self.claims[0];
+        let first = &self.leaders[0].1;
+        // A row that nobody has asked for is stored without a claim. So it has no dependencies, does not know
+        // of the writes around its load, and had no say in the choice between primary and replica.
         let stores_unasked = !claim.has_read()
             && first.writes.is_empty()
             && claim.choice().is_none()
             && first.claim.refreshes.is_none();
-        let (mut found, mut absent) = (Vec::with_capacity(self.leaders.len()), Vec::new());
+        let mut found = Vec::with_capacity(self.leaders.len());
+        let mut absent = Vec::new();
         for (at, mut leader) in self.leaders.drain(..) {
             match loader.take_row(at) {
                 Some(value) => found.push((at, leader.commit_value(value).entry)),
                 None => absent.push(leader),
             }
         }
-        // It may be the row of an absent key, in a source that ignores case.
+        // A row that is left over may be that of an absent key, in a source that ignores case. So no absence
+        // is cached beside such rows.
         let unasked = loader.count_rows();
         if unasked > 0 && self.options.caches_absence && !absent.is_empty() {
             claim.report_problem(ProblemKind::UnaskedKey, &format_args!("it has returned {unasked} of them"));
@@ -126,7 +153,8 @@ impl Query {
         if stores_unasked {
             loader.store_rows(self.read_stamp, &|error| claim.report_problem(ProblemKind::NotStored, &error));
         }
-        // After the other keys are stored: an absent key refuses all fills of its shard that began earlier.
+        // The absences come last, because each one makes its shard refuse the rows without a claim that were
+        // read before it.
         for leader in absent {
             leader.commit_absence(self.options.caches_absence && unasked == 0);
         }
