@@ -9,11 +9,18 @@ use crate::engine::{Arrival, Checker, Claim, Engine, LoadMode};
 use crate::entry::Entry;
 use crate::key::Key;
 
-/// Whether a call that could load may take a stored entry. `is_hit`: it is fresh, and no fallback.
+/// Whether a call that could load may take a stored entry. `is_hit` says that the entry is fresh, and is not
+/// wanted as a fallback.
 #[inline]
 pub(crate) fn may_take(engine: &Engine, key: Key<'_>, entry: &Entry, is_hit: bool) -> bool {
-    // A dry run needs fresh values, to compare them. It returns nothing from the cache.
-    !is_outdated_by_own_write(key, entry) && (!is_dry_run(engine) || (is_hit && !entry.stored.is_failure()))
+    if is_outdated_by_own_write(key, entry) {
+        return false;
+    }
+    if is_dry_run(engine) {
+        // A dry run takes fresh values only to compare them. It returns nothing from the cache.
+        return is_hit && !entry.stored.is_failure();
+    }
+    true
 }
 
 /// Whether a write around the call is going to invalidate the entry. The call may be reading its result back.
@@ -23,10 +30,12 @@ pub(crate) fn is_outdated_by_own_write(key: Key<'_>, entry: &Entry) -> bool {
     fn is_reached(key: Key<'_>, entry: &Entry) -> bool {
         with_writes(|writes| writes.reach_entry(key, entry)) == Some(true)
     }
+    // Few calls are inside a write, so all others pay only for the first test.
     may_be_in_write() && is_reached(key, entry)
 }
 
-/// Whether a read that cannot check its value may ask the second tier, as `get` does.
+/// Whether a read without a loader, such as `get`, may ask the second tier. Such a read cannot check its
+/// value, so it may not inside a write or in a dry run.
 pub(crate) fn may_take_unchecked(engine: &Engine) -> bool {
     with_writes(|_| ()).is_none() && !is_dry_run(engine)
 }
@@ -44,6 +53,7 @@ pub(super) fn load_mode(own: &Claim, arrival: Arrival, requested: LoadMode) -> L
     } else if may_be_in_write()
         && with_writes(|writes| writes.reach(own.key.as_str(), &own.tags, None)) == Some(true)
     {
+        // The write around the call is going to invalidate this key, so the call reads its result back.
         LoadMode::InWrite
     } else if !arrival.may_share || is_dry_run(&own.engine) {
         LoadMode::FromSource
@@ -54,34 +64,39 @@ pub(super) fn load_mode(own: &Claim, arrival: Arrival, requested: LoadMode) -> L
 
 /// Whether the outcome of `joined` reflects every invalidation from before the call `own` arrived.
 ///
-/// That is so if the load began after the call. An older load qualifies if nothing in its record was
+/// A load that began after the call always qualifies. An older load qualifies if nothing in its record was
 /// invalidated since it began. The tags of the call count too, because callers of one key may declare
 /// different tags.
 ///
-/// It would be wrong to check only for invalidations between the start of the load and the arrival of the
-/// call: a tag remembers its latest invalidation only, so a later one hides an earlier one.
+/// Checking only for invalidations between the start of the load and the arrival of the call would be wrong:
+/// a tag remembers its latest invalidation only, so a later one hides an earlier one.
 pub(super) fn is_recent_enough(record: &Entry, joined: &Claim, own: &Claim, arrival: u64) -> bool {
     let stamp = joined.read_stamp.stamp;
     if planted(PlantedBug::JoinerChecksArrival) {
         let last = |tag| own.engine.validity.tags.version(tag).last_invalidated();
         return !record.tags.names().any(|tag| (stamp + 1..=arrival).contains(&last(tag)));
     }
+    // A provisional value was due to be loaded again before this call arrived.
     if record.provisional_until() <= own.read_stamp.at && !planted(PlantedBug::LateWaiterTakesProvisional) {
         return false;
     }
     let validity = &own.engine.validity;
     // Without a value, any tag may have been about the row.
     let knows_tags = !record.stored.is_failure() || validity.any_tag.last_invalidated() <= stamp;
-    let tags_hold = stamp >= arrival
+    let has_seen_all_invalidations = stamp >= arrival;
+    let tags_hold = has_seen_all_invalidations
         || (knows_tags
             && validity.own_tags_hold(record)
             && validity.hold_for(&own.tags, record)
             && record.copies().all(|near| !near.is_before_catch_up() || own.engine.now() < near.end()));
-    let dependencies_hold = || {
-        planted(PlantedBug::WaiterIgnoresDependencies)
-            || record.dependencies().is_none_or(|all| all.hold_under_leases())
-    };
-    joined.id() > own.id()
-        || (tags_hold && dependencies_hold())
+    let began_after_call = joined.id() > own.id();
+    began_after_call
+        || (tags_hold && dependencies_hold(record))
         || (planted(PlantedBug::OutdatedAbsence) && record.stored.is_failure())
+}
+
+/// Whether all cached values that the loader of `record` has read are still valid.
+fn dependencies_hold(record: &Entry) -> bool {
+    planted(PlantedBug::WaiterIgnoresDependencies)
+        || record.dependencies().is_none_or(|all| all.hold_under_leases())
 }

@@ -5,7 +5,7 @@ use crate::engine::{AuditScope, Engine, Function};
 use crate::entry::Entry;
 use crate::key::KeyRef;
 
-/// Whether to check this answer.
+/// Whether the audit wants to check this answer.
 #[inline]
 pub(super) fn is_due(
     engine: &Engine,
@@ -28,13 +28,13 @@ pub(super) fn is_of_a_caller() -> bool {
     audit_scope().is_none_or(|scope| !scope.is_replay())
 }
 
-/// Whether a call that finds this entry may start a refresh. A check has no effects.
+/// Whether a call that finds this entry may start a refresh. A call that runs only for the audit may not,
+/// because a check must have no effects. Also tells the audit around the call which value it has got.
 #[inline]
 pub(super) fn allows_refresh(key: KeyRef<'_>, entry: &Entry) -> bool {
-    audit_scope().is_none_or(|scope| {
-        scope.see(key, AuditScope::load_of(entry));
-        !scope.is_extra()
-    })
+    let Some(scope) = audit_scope() else { return true };
+    scope.see(key, AuditScope::load_of(entry));
+    !scope.is_extra()
 }
 
 /// Whether this call runs only because of the audit.

@@ -29,8 +29,9 @@ use crate::load::error_sharing::{ErrorCloner, Slot};
 
 /// The types of a call. Its loader returns `O`, which is a value `T` or an error `E`. Its caller gets `Out`.
 pub(crate) struct Returns<O, T, E, Out> {
-    /// It gets the key, for the message of an error.
+    /// Takes the result of the loader apart. The key is for the message of an error.
     pub(crate) split: fn(Key<'_>, O) -> Result<T, E>,
+    /// Builds what the caller gets.
     pub(crate) join: fn(Result<T, E>, Origin) -> Out,
     pub(crate) format: ValueFormat<T>,
     pub(crate) errors: ErrorCloner<E>,
@@ -72,6 +73,8 @@ where
         self.body.refresh(refresh, &self.returns);
     }
 
+    /// Moves the future of an unfinished load to the background, or cancels it if the run does not allow
+    /// that.
     fn leave(&mut self) {
         if let Some(orphan) = self.run.leave(&mut self.body.future) {
             orphan.spawn(self.body.future.detach(&self.returns));
@@ -119,11 +122,13 @@ impl<O, T: MemoryValue, E, Out> Returns<O, T, E, Out> {
         self.finish(&run.block(&mut loader), &mut loader)
     }
 
+    /// Wraps the body as a [`Loader`] without type parameters, which holds its value or error for one poll.
     #[inline]
     fn lend<'a>(&'a self, body: &'a mut dyn Source<O>) -> Lent<'a, O, T, E> {
         Lent { error: Slot::new(&self.errors), body, split: self.split, format: &self.format, value: None }
     }
 
+    /// Turns the answer of the run into what the caller gets.
     #[inline]
     fn finish(&self, answer: &Answer, loader: &mut Lent<'_, O, T, E>) -> Out {
         let origin = origin_of(answer, self.report);
@@ -131,7 +136,8 @@ impl<O, T: MemoryValue, E, Out> Returns<O, T, E, Out> {
     }
 }
 
-/// The value or the error of an answer. `own` is the value that the loader has returned.
+/// The value or the error of an answer. A cached value is cloned from its entry. A call that has bypassed the
+/// cache has no entry, and takes `own`, the value that its loader has returned.
 #[inline]
 pub(crate) fn result_of<T: MemoryValue, E>(
     answer: &Answer,
@@ -147,6 +153,7 @@ pub(crate) fn result_of<T: MemoryValue, E>(
     }
 }
 
+/// The source and age of an answer, which `report` learns too. A failure counts as loaded.
 #[inline]
 fn origin_of(answer: &Answer, report: Option<fn(Origin)>) -> Origin {
     let origin = answer.as_ref().map_or(Origin::LOADED, |loaded| loaded.origin);
@@ -207,8 +214,9 @@ pub(crate) trait Source<O>: Body {
 /// The closure of a loader. As a [`Body`] it is a blocking one.
 pub(crate) struct Closure<L> {
     loader: Option<L>,
+    /// Copies the closure, if it can be copied.
     copy: Option<fn(&L) -> L>,
-    /// The same, once each run must use a copy.
+    /// Set to `copy` by [`Body::keep_copy`]. From then on each run uses a copy, so the loader can run again.
     kept: Option<fn(&L) -> L>,
 }
 
@@ -218,6 +226,7 @@ impl<L> Closure<L> {
         Self { loader: Some(loader), copy, kept: None }
     }
 
+    /// The closure for the next run: a copy if the loader must be kept, and otherwise the loader itself.
     #[inline]
     fn next(&mut self) -> L {
         if let Some(copy) = self.kept
@@ -269,6 +278,7 @@ impl<F> Body for Running<F> {
 impl<F: Future> Source<F::Output> for Running<F> {
     #[inline]
     fn poll(&mut self, context: &mut Context<'_>) -> Poll<F::Output> {
+        // The future is in a local, so that it is dropped as soon as it returns or panics.
         let mut future = self.0.take().expect(ONCE);
         let polled = future.as_mut().poll(context);
         if let Poll::Pending = polled {
@@ -279,7 +289,7 @@ impl<F: Future> Source<F::Output> for Running<F> {
 }
 
 impl<F: Future + MaybeSend + 'static> Running<F> {
-    /// Takes the future for the background. The closure stays, because it may borrow.
+    /// Takes the future for the background. The closure stays with the caller, because it may borrow.
     fn detach<T: MemoryValue, E: 'static, Out: 'static>(
         &mut self,
         returns: &Returns<F::Output, T, E, Out>,

@@ -60,19 +60,19 @@ impl<E> ErrorCloner<E> {
         expected: None,
     };
 
-    /// The same with the errors that allow a stale value (`stale_if`).
+    /// Sets which errors allow a stale value (`stale_if`).
     #[must_use]
     pub fn stale_if(self, allows: fn(&E) -> bool) -> Self {
         Self { stale_if: Some(allows), ..self }
     }
 
-    /// The same with the errors that are ordinary answers (`expected_error`).
+    /// Sets which errors are ordinary answers (`expected_error`).
     #[must_use]
     pub fn expecting(self, is_expected: fn(&E) -> bool) -> Self {
         Self { expected: Some(is_expected), ..self }
     }
 
-    /// The same with the functions that the attribute names (`share_error`).
+    /// Copies errors with the functions that the attribute names (`share_error`).
     #[must_use]
     pub fn by_copy(
         self,
@@ -117,6 +117,8 @@ impl<'a, E> Slot<'a, E> {
 
 const FILLED: &str = "an error is used in the poll that has found it";
 
+/// Panics with an error of the cache that the error type of the function cannot hold. Not generic, so the
+/// message is compiled once.
 fn cannot_return(error: &Error) -> ! {
     panic!(
         "{error} (an error type with `From<hydracache::LoadError>` would be returned instead of this panic)"
@@ -134,15 +136,22 @@ impl<E> ErrorSlot for Slot<'_, E> {
     }
 
     fn is_expected(&self) -> bool {
-        matches!(self.cloner.expected, Some(is_expected) if is_expected(self.error()))
+        match self.cloner.expected {
+            Some(is_expected) => is_expected(self.error()),
+            None => false,
+        }
     }
 
     fn allows_stale(&self) -> bool {
-        !matches!(self.cloner.stale_if, Some(allows) if !allows(self.error()))
+        match self.cloner.stale_if {
+            Some(allows) => allows(self.error()),
+            None => true,
+        }
     }
 
     fn print(&self) -> Option<String> {
-        Some(self.cloner.print?(self.error()))
+        let print = self.cloner.print?;
+        Some(print(self.error()))
     }
 
     fn tells_answers(&self) -> bool {
@@ -182,7 +191,7 @@ fn print<E: Display>(error: &E) -> String {
 
 /// Selected if `E` can be printed.
 pub trait PrintError<E> {
-    /// The same, with error messages.
+    /// Makes the cloner print errors.
     fn printed(self) -> ErrorCloner<E>;
 }
 
@@ -194,7 +203,7 @@ impl<E: Display> PrintError<E> for ErrorCloner<E> {
 
 /// Selected if `E` cannot be printed.
 pub trait PrintNothing<E> {
-    /// The same.
+    /// Returns the cloner as it is.
     fn printed(self) -> ErrorCloner<E>;
 }
 

@@ -83,8 +83,8 @@ impl<'a> KeyOps<'a> {
         }
     }
 
-    /// The entry of `key` if it is valid and fresh, except a cached error. Does not count as a use, if the
-    /// store supports that.
+    /// The entry of `key` if it is valid and fresh, except a cached error. The read does not count as a use,
+    /// if the store supports that. A loader around the call depends on the result, even on an absence.
     pub(crate) fn peek_fresh(&self, key: KeyRef<'_>) -> Option<Arc<Entry>> {
         let in_loader = self.engine.begin_read();
         let entry = self.engine.peek_fresh(key).filter(|entry| self.is_visible(entry));
@@ -96,10 +96,11 @@ impl<'a> KeyOps<'a> {
         entry
     }
 
-    /// Tracks a read for the enclosing loader.
+    /// Makes the loader around the call depend on this entry. `stamp` was taken before the look-up.
     pub(super) fn track_read(&self, stamp: u64, key: KeyRef<'_>, entry: &Entry) {
         self.engine.track_key(stamp, key.as_str(), Some(entry));
-        // For the reason given at `is_cleared`.
+        // An entry that was stored under its raw key lacks the namespace. The loader must depend on that too,
+        // or clearing the namespace would leave its entry valid.
         if !entry.tags.have_namespace()
             && let Some(version) = self.namespace_version()
         {
@@ -112,7 +113,8 @@ impl<'a> KeyOps<'a> {
         !self.is_cleared(entry) && !entry.stored.is_failure()
     }
 
-    /// Chooses what to do with a value that is stale or expires soon. Counts it and emits the event.
+    /// Chooses what to do with a value that is stale or expires soon, counts the read and emits its event.
+    /// `background` says whether a refresh can run in the background.
     #[cold]
     pub(super) fn serve_expiring(
         &self,
@@ -144,11 +146,8 @@ impl<'a> KeyOps<'a> {
         }
         // The first caller to claim the refresh starts it. The claim expires after `retry_after`, in case the
         // refresh fails.
-        if refreshes && entry.claim_refresh(self.engine.now(), policy.retry_after) {
-            HitAction::ServeAndRefresh(source)
-        } else {
-            HitAction::Serve(source)
-        }
+        let starts_refresh = refreshes && entry.claim_refresh(self.engine.now(), policy.retry_after);
+        if starts_refresh { HitAction::ServeAndRefresh(source) } else { HitAction::Serve(source) }
     }
 }
 
@@ -177,17 +176,18 @@ impl KeyOps<'_> {
 pub(crate) struct Lookup {
     /// A valid entry that is young enough.
     pub(crate) found: Option<(Arc<Entry>, Decision)>,
-    /// Read before the store was asked.
+    /// The store's count of insertions, read before the store was asked.
     pub(super) insertions: InsertionCount,
     /// The stamp of the read, if a loader tracks it.
     pub(crate) in_loader: Option<u64>,
 }
 
 impl Lookup {
-    /// The count of insertions before a look-up that found nothing.
+    /// The count of insertions before the look-up, if that found nothing. While the count stays the same, the
+    /// key is known to be absent.
     #[inline]
     pub(crate) fn absent_since(&self) -> Option<InsertionCount> {
-        self.found.is_none().then_some(self.insertions)
+        if self.found.is_none() { Some(self.insertions) } else { None }
     }
 
     #[inline]
@@ -198,13 +198,14 @@ impl Lookup {
 
 /// What a call does with the result of its look-up.
 pub(crate) enum ReadAction<'e> {
-    /// Return the value. It is counted. With `refreshes`, the caller must start a refresh in the background.
+    /// Return the value, whose read is counted already. With `refreshes`, the caller must start a refresh in
+    /// the background.
     Value {
         entry: &'e Arc<Entry>,
         source: Source,
         refreshes: bool,
     },
-    /// Return this cached error, if it has the right type. It is not counted yet.
+    /// Return this cached error, if it has the right type. The read is not counted yet.
     Error(SharedError, &'e Arc<Entry>),
     /// Load, because the caller does not accept this entry.
     Rejected(&'e Arc<Entry>),

@@ -1,7 +1,7 @@
 //! When the cache stops a load: at its timeout, or when it has no caller and is not worth continuing.
 
 use std::pin::Pin;
-use std::task::{Context, Poll};
+use std::task::{Context, Poll, ready};
 
 use event_listener::EventListener;
 
@@ -21,7 +21,7 @@ pub(super) fn queues_for_nobody(claims: &[Arc<Claim>]) -> bool {
 /// Why the cache has stopped a load.
 pub(super) enum Stopped {
     AtLoadTimeout,
-    /// Dropping its leaders finishes the claims.
+    /// Nobody wants the outcome any more. Dropping the leaders of the load finishes its claims.
     WithoutCaller(Error),
 }
 
@@ -33,16 +33,19 @@ pub(super) struct Limits {
 }
 
 impl Limits {
-    /// Call it after each pending poll of the loader. Ready at the load timeout, if that `applies`. A load
-    /// without a caller is also stopped: after the time limit of the cache, when it is cancelled, or when its
-    /// last waiter leaves while it still queues for a connection.
+    /// Ready when the load must stop. Call it after each pending poll of the loader.
+    ///
+    /// Any load stops at its load timeout, if that `applies`. A load without a caller also stops after the
+    /// time limit of the cache, when it is cancelled, or when its last waiter leaves while it still queues
+    /// for a connection.
     pub(super) fn poll(
         &mut self,
         claims: &[Arc<Claim>],
         applies: bool,
         context: &mut Context<'_>,
     ) -> Poll<Stopped> {
-        let (first, engine) = (&claims[0], &claims[0].engine);
+        let first = &claims[0];
+        let engine = &first.engine;
         let has_timeout = applies && first.policy.load_timeout != 0;
         if has_timeout {
             let timer = self.timeout.get_or_insert_with(|| Box::new(engine.sleep_until(Tick::NEVER)));
@@ -53,41 +56,51 @@ impl Limits {
         }
         let Some(cancellation) = first.cancellation() else { return Poll::Pending };
         let detached = self.detached.get_or_insert_with(|| {
-            // A load with a timeout of its own needs no other one.
             let until = engine.now().plus(engine.config().detached_load_timeout);
             Box::new(Detached {
                 woken: cancellation.listen(),
-                timer: (!has_timeout).then(|| engine.sleep_until(until)),
+                // A load with a timeout of its own needs no other one.
+                timer: if has_timeout { None } else { Some(engine.sleep_until(until)) },
             })
         });
-        detached.poll(cancellation, claims, context).map(|()| {
-            first.count(Count::AdoptedEnded);
-            let key = key_preview(first.key.as_str());
-            let message = format!("loading `{key}` was cancelled, because nobody waited for it");
-            Stopped::WithoutCaller(Error::new(ErrorKind::LoadTimeout, message))
-        })
+        ready!(detached.poll(cancellation, claims, context));
+        first.count(Count::AdoptedEnded);
+        let key = key_preview(first.key.as_str());
+        let message = format!("loading `{key}` was cancelled, because nobody waited for it");
+        Poll::Ready(Stopped::WithoutCaller(Error::new(ErrorKind::LoadTimeout, message)))
     }
 }
 
+/// What ends a load without a caller.
 struct Detached {
     woken: EventListener,
     timer: Option<Sleep>,
 }
 
 impl Detached {
+    /// Ready when the load is cancelled, is of no use to anybody, or has reached its time limit.
     fn poll(
         &mut self,
         cancellation: &Cancellation,
         claims: &[Arc<Claim>],
         context: &mut Context<'_>,
     ) -> Poll<()> {
-        // A load whose caller left with a stale value, or never had one, is a refresh. It needs no waiters.
-        while !(cancellation.is_cancelled() || (cancellation.caller_left && queues_for_nobody(claims))) {
-            if Pin::new(&mut self.woken).poll(context).is_pending() {
-                return self.timer.as_mut().map_or(Poll::Pending, |timer| Pin::new(timer).poll(context));
+        loop {
+            // A load whose caller left with a stale value, or never had one, is a refresh. Only the other
+            // loads need waiters.
+            let must_stop =
+                cancellation.is_cancelled() || (cancellation.caller_left && queues_for_nobody(claims));
+            if must_stop {
+                return Poll::Ready(());
             }
+            if Pin::new(&mut self.woken).poll(context).is_pending() {
+                return match &mut self.timer {
+                    Some(timer) => Pin::new(timer).poll(context),
+                    None => Poll::Pending,
+                };
+            }
+            // The new listener comes before the next check, so that no news falls between the two.
             self.woken = cancellation.listen();
         }
-        Poll::Ready(())
     }
 }

@@ -1,6 +1,6 @@
 //! The one place that calls a loader: in its frame, in its span, and with enough stack.
 //!
-//! That holds for single and bulk loads, refreshes, audit checks and bypassed calls, and for each part of a
+//! Single and bulk loads, refreshes, audit checks and bypassed calls all come here, for each part of a
 //! loader: the closure, each poll of its future, and the drop of that future.
 
 use tracing::Span;
@@ -29,7 +29,8 @@ impl LoaderFrame {
         Self::new(Frame::current().choosing(None))
     }
 
-    /// For the loader of `claim`. It gets its span when it is certain that it runs.
+    /// The frame for the loader of `claim`. A load that asks other processes first passes `false` for
+    /// `has_span`, and opens its span only when it is certain that the loader runs.
     #[inline]
     pub(super) fn of(claim: &Arc<Claim>, has_span: bool) -> Self {
         let mut frame = Self::new(Frame::current().for_load(claim));
@@ -58,6 +59,7 @@ impl LoaderFrame {
         &self.span
     }
 
+    /// Runs one part of a loader: in the span, in the frame, and on more stack if little is left.
     #[inline]
     pub(crate) fn call<R>(&mut self, loader: impl FnOnce() -> R) -> R {
         let _in_span = if self.span.is_none() { None } else { Some(self.span.enter()) };
@@ -65,7 +67,8 @@ impl LoaderFrame {
         grow_stack(loader)
     }
 
-    /// Dropping a recursion needs as many levels of stack as polling it.
+    /// Drops the future of the loader in the same way, because dropping a recursion needs as many levels of
+    /// stack as polling it.
     pub(crate) fn cancel(&mut self, body: &mut dyn Cancel) {
         self.call(|| body.cancel());
     }

@@ -13,8 +13,9 @@ pub(crate) type DueEntry = Arc<PlainMutex<Option<Arc<Entry>>>>;
 
 #[derive(Default)]
 pub(crate) struct Looking {
-    /// The latest value that was not fresh enough, and how many there were.
+    /// The latest value that was not fresh enough.
     pub(super) outdated: Option<Arc<Entry>>,
+    /// How many values were not fresh enough.
     pub(super) count: u8,
     /// What the caller gets while the load goes on.
     pub(super) meanwhile: Option<Loaded>,

@@ -18,11 +18,12 @@ impl Publishing {
         call.mode() == LoadMode::ForceReload
     }
 
-    /// `None` if nothing is left to wait for. A blocking call waits here, because only a receipt knows
-    /// whether the bus needs the blocked thread.
+    /// Begins to wait for the latest invalidation of the cache. `None` if nothing is left to wait for. A
+    /// blocking call waits here, because only a receipt knows whether the bus needs the blocked thread.
     #[cold]
     pub(super) fn begin(engine: &Engine, is_blocking: bool) -> Option<Self> {
-        let receipt = WriteReceipt::with_ticket(Ok(()), Some(engine.remote()?.last_ticket()?));
+        let ticket = engine.remote()?.last_ticket()?;
+        let receipt = WriteReceipt::with_ticket(Ok(()), Some(ticket));
         if is_blocking {
             log_failure(receipt.wait_blocking());
             return None;
@@ -35,6 +36,7 @@ impl Publishing {
     }
 }
 
+/// A `refresh` has its value even if the publication fails, so the failure is only logged.
 fn log_failure(published: CacheResult<()>) {
     if let Err(error) = published {
         // The queue warns once for the whole outage.

@@ -26,31 +26,41 @@ pub(crate) struct Refresh {
 
 #[allow(clippy::boxed_local, reason = "the caller is compiled for each function, and moves only a pointer")]
 impl Refresh {
-    /// Prepares it for the tokio runtime of the caller, unless the key is being loaded.
+    /// Prepares the refresh for the tokio runtime of the caller, and creates the future of its loader. `None`
+    /// without such a runtime, if the budget allows no refresh, or if the key is being loaded.
     pub(super) fn begin(self: Box<Self>, body: &mut dyn Body) -> Option<Box<Orphan>> {
-        Handle::try_current().ok()?;
+        if Handle::try_current().is_err() {
+            return None;
+        }
         let Self { mut call, entry } = *self;
         let refreshing = call.own.ask_to_refresh(slice::from_ref(&entry))?;
         let begin = || {
             let (background, work) = if refreshing.must_wait() {
+                // A refresh in the queue has no claim, so that no miss waits for it.
                 call.start_without_claim(body);
                 (Background::new(&call.own.engine), Work::Late(Box::new(call), refreshing))
             } else {
                 call.extras.get_or_insert_default().refreshing = Some(refreshing);
-                let mut load = Box::new(Loading::new(call.refresh_leader(entry, None)?, false));
+                let leader = call.refresh_leader(entry, None)?;
+                let mut load = Box::new(Loading::new(leader, false));
                 load.start(body);
                 (Background::of(load.leader()), Work::Begun(load))
             };
-            Some(Box::new(Orphan { work, task: background.adopt(&[])? }))
+            // The budget limits refreshes, so they take no place among the loads that have lost a caller.
+            let task = background.adopt(&[])?;
+            Some(Box::new(Orphan { work, task }))
         };
         // The refresh is not part of a loader or a write around the caller. The caller already has its value,
         // so a panic of the loader fails only the refresh.
-        Frame::EMPTY.in_scope(TaskScope::current()).enter(|| catch_unwind(AssertUnwindSafe(begin)).ok()?)
+        Frame::EMPTY
+            .in_scope(TaskScope::current())
+            .enter(|| catch_unwind(AssertUnwindSafe(begin)).unwrap_or(None))
     }
 
-    /// Runs it on a thread that may block, unless the key is being loaded.
+    /// Runs the refresh on a thread that may block, unless the budget allows none or the key is being loaded.
     pub(super) fn spawn_blocking(self: Box<Self>, lender: Box<dyn Lender>) {
-        let (Self { call, entry }, mut lender) = (*self, sendable!(lender));
+        let Self { call, entry } = *self;
+        let mut lender = sendable!(lender);
         let Some(refreshing) = call.own.ask_to_refresh(slice::from_ref(&entry)) else { return };
         // The load begins on its own thread. If it began here, other callers would join a load that may wait
         // for a free thread.
@@ -69,13 +79,17 @@ impl Call {
         self.request.function.is_some_and(Function::is_lazy)
     }
 
-    /// Creates the future of the loader. The closure cannot wait in a queue, because it may borrow.
+    /// Creates the future of the loader for a refresh that must wait. The closure cannot wait in a queue,
+    /// because it may borrow.
     fn start_without_claim(&self, body: &mut dyn Body) {
-        let reads = (!self.is_lazy() && !self.own.settings.independent).then(|| self.own.reads());
+        // The closure itself may call cached functions, on which the new value then depends.
+        let tracks_closure = !self.is_lazy() && !self.own.settings.independent;
+        let reads = if tracks_closure { Some(self.own.reads()) } else { None };
         LoaderFrame::new(Frame::current().tracking_in(reads)).call(|| body.start());
     }
 
-    /// Begins a refresh in its own task or thread. `None` if its entry was invalidated or replaced meanwhile.
+    /// Begins a refresh in its own task or thread. `None` if its entry was invalidated or replaced meanwhile,
+    /// or if the call would have another key here.
     pub(super) fn lead_late(mut self, refreshing: Refreshing) -> Option<Leader> {
         let entry = refreshing.entries().next()?;
         let extras = self.extras.get_or_insert_default();
@@ -112,7 +126,9 @@ pub(crate) fn spawn_blocking_refresh(
     refreshing: Refreshing,
     refresh: impl FnOnce(Refreshing) + Send + 'static,
 ) {
-    let (background, runtime) = (Background::new(engine), tokio::runtime::Handle::try_current().ok());
+    // Both are taken from the caller now, because the permit may arrive later, on any thread.
+    let background = Background::new(engine);
+    let runtime = tokio::runtime::Handle::try_current().ok();
     refreshing.when_permitted(Box::new(move |refreshing| {
         // A runtime that has shut down drops the closure under a lock, where the permit must not start the
         // next refresh. So this function holds the permit too.

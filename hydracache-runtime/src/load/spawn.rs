@@ -45,6 +45,7 @@ where
 /// ```
 #[track_caller]
 pub fn spawn_blocking<R: Send + 'static>(work: impl FnOnce() -> R + Send + 'static) -> JoinHandle<R> {
-    let (scope, work) = (TaskScope::current(), tracked_sync(work));
+    let scope = TaskScope::current();
+    let work = tracked_sync(work);
     tokio::task::spawn_blocking(move || scope.enter(work))
 }
