@@ -29,17 +29,19 @@ pub(super) struct Absences {
 }
 
 impl Absences {
-    /// What the report of an epoch ends.
+    /// What the memory must invalidate when the tier reports a changed epoch: all absences.
     pub(super) fn invalidations(&self) -> Vec<CacheInvalidation> {
         self.in_use.lock().iter().map(|tag| CacheInvalidation::Tag((*tag).to_owned())).collect()
     }
 
-    /// Reports an absence that a write has ended without filling it. `epochs` are those before its load.
+    /// Reports a problem if a key is absent again after a write has ended its absence, so that its load was
+    /// of no use. `epochs` are those before the load.
     pub(super) fn record_load(&self, claim: &Claim, entry: &Entry, epochs: &[Marker]) {
-        // A read that states `sale:*` has said all that it can.
+        // A function that states a tag like `sale:*` has applied the fix already, so it is not reported.
         let mut absences = entry.tags.names().filter_map(Implied::of_absence).filter(|one| !one.is_learned);
         let Some(Implied { entity, .. }) = absences.next() else { return };
-        let (Some(marker), mut loaded) = (Marker::of_all(epochs), self.loaded.lock()) else { return };
+        let Some(marker) = Marker::of_all(epochs) else { return };
+        let mut loaded = self.loaded.lock();
         if loaded.len() == WATCHED {
             loaded.clear();
         }
@@ -60,18 +62,24 @@ impl SecondTier {
         Ok(if stored.is_some() { self.with_absences(read, markers) } else { read })
     }
 
-    /// The same for [`Tier::create`](crate::Tier::create).
+    /// [`Tier::create`](crate::Tier::create) for markers that may be those of absences.
     pub(super) async fn create(&self, markers: &[String]) -> CacheResult<TierRead> {
-        let (stored, ttl) = (self.with_epochs_for_absences(markers), self.config.marker_ttl());
+        let stored = self.with_epochs_for_absences(markers);
+        let ttl = self.config.marker_ttl();
         let read = self.call(self.config.tier.create(stored.as_deref().unwrap_or(markers), ttl)).await?;
         Ok(if stored.is_some() { self.with_absences(read, markers) } else { read })
     }
 
+    /// The tag of a marker, if it is the tag of an absence.
     fn absence_of(&self, marker: &str) -> Option<&'static str> {
-        Some(Implied::of_absence(self.names.tag_of(marker)?)?.absence.as_str())
+        let tag = self.names.tag_of(marker)?;
+        let implied = Implied::of_absence(tag)?;
+        Some(implied.absence.as_str())
     }
 
     /// The names to ask the tier for, with the epochs last. `None` if there is no absence among `markers`.
+    ///
+    /// The absences count as in use from now on, so that a report of an epoch right after the read ends them.
     fn with_epochs_for_absences(&self, markers: &[String]) -> Option<Vec<String>> {
         let mut absences = markers.iter().filter_map(|name| self.absence_of(name)).peekable();
         absences.peek()?;
@@ -85,14 +93,18 @@ impl SecondTier {
         Some(others.cloned().chain(self.names.epochs()).collect())
     }
 
-    /// Turns the answer to those names into that to `markers`.
+    /// Turns the answer for the names from [`with_epochs_for_absences`](Self::with_epochs_for_absences) into
+    /// the answer for `markers`. Each absence gets the hash of the epochs, unless one of them is missing.
     fn with_absences(&self, read: TierRead, markers: &[String]) -> TierRead {
         let others = markers.iter().filter(|name| self.absence_of(name).is_none()).count();
         let epochs: Option<Vec<Marker>> = read.markers.iter().skip(others).copied().collect();
-        let (of_absence, mut stored) =
-            (epochs.and_then(|all| Marker::of_all(&all)), read.markers.into_iter());
-        let marker =
-            |name: &String| if self.absence_of(name).is_some() { of_absence } else { stored.next()? };
-        TierRead { markers: markers.iter().map(marker).collect(), ..read }
+        let of_absence = epochs.and_then(|all| Marker::of_all(&all));
+        let mut stored = read.markers.into_iter();
+        let mut answer = Vec::with_capacity(markers.len());
+        for name in markers {
+            let is_absence = self.absence_of(name).is_some();
+            answer.push(if is_absence { of_absence } else { stored.next().flatten() });
+        }
+        TierRead { markers: answer, ..read }
     }
 }

@@ -76,6 +76,7 @@ impl Checkpoint {
         self.read(claim).await
     }
 
+    /// Reads the checkpoint. The turn keeps `claim`, and the token of the record that `finish` may replace.
     async fn read(&self, claim: Option<HeldClaim>) -> CacheResult<Turn> {
         let present = self.tier.call(self.tier.config.tier.read(Some(&self.name), &[])).await?.value;
         let position = present.as_ref().and_then(|(stored, _)| read_checkpoint(stored)).map(str::to_owned);

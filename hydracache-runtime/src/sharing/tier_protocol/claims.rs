@@ -23,7 +23,7 @@ use crate::sharing::tier_storage::{Claim, Record, Token};
 /// The time to live of a claim. Earlier releases have the same, and never renew it.
 const CLAIM_TTL: Duration = Duration::from_secs(10);
 
-/// The same for a claim with a heartbeat. After that, other processes no longer wait for its load.
+/// The time to live of a claim with a heartbeat. Other processes wait no longer than this for its load.
 const LONG_CLAIM_TTL: Duration = Duration::from_mins(30);
 
 const RENEW_EVERY: Duration = Duration::from_millis(250);
@@ -93,18 +93,22 @@ impl Drop for HeldClaim {
     fn drop(&mut self) {
         self.renewal = None;
         let Some(token) = self.token.take() else { return };
-        let (tier, name) = (Arc::clone(&self.tier), std::mem::take(&mut self.name));
+        let tier = Arc::clone(&self.tier);
+        let name = std::mem::take(&mut self.name);
+        // The token makes sure that only this claim is removed, not a record that has replaced it meanwhile.
+        // If the call fails, the claim expires by itself.
         self.tier.dispatch(async move { drop(tier.replace(&name, &token, None).await) });
     }
 }
 
 /// The wait of one caller for claims of other processes.
 pub(super) struct Wait<'a> {
-    /// How long it may take. Asked at the first pause.
+    /// Returns how long the wait may take. Only the first pause calls this.
     timeout: &'a (dyn Fn() -> Duration + Sync),
     /// When the wait began, and its limit.
     begun: Option<(Tick, Duration)>,
     pause: Duration,
+    /// The different claims that the caller has met, see [`MAX_WAITS`].
     claims: Vec<Token>,
 }
 
@@ -129,53 +133,66 @@ impl<'a> Wait<'a> {
             return false;
         }
         system_sleep(self.pause).await;
-        self.pause = (2 * self.pause).min(LONGEST_PAUSE.max(waited / PAUSES_PER_WAIT)).min(RENEW_EVERY);
+        // The pauses grow, so that a quick load is noticed soon and a slow one costs few reads.
+        let longest = LONGEST_PAUSE.max(waited / PAUSES_PER_WAIT).min(RENEW_EVERY);
+        self.pause = (2 * self.pause).min(longest);
         true
     }
 }
 
 impl SecondTier {
     /// Puts a claim in the place of a record. `None` if another process has replaced that one first.
-    /// `is_alone`: its load serves no other key.
+    ///
+    /// If the load serves no other key (`is_alone`), the claim gets a task that renews it. Otherwise it names
+    /// the heartbeat of this process.
     pub(super) async fn claim(
         self: &Arc<Self>,
         (name, replaces): (&str, &Token),
         mut claim: Claim,
         is_alone: bool,
     ) -> CacheResult<Option<HeldClaim>> {
-        let shared = (!is_alone).then(|| self.heartbeat());
-        claim.heartbeat = shared.as_ref().and_then(|renewal| renewal.heartbeat);
-        let (record, ttl) = (claim.write(), if is_alone { CLAIM_TTL } else { LONG_CLAIM_TTL });
-        if !self.replace(name, replaces, Some((record.clone(), ttl))).await? {
+        let heartbeat = if is_alone { None } else { Some(self.heartbeat()) };
+        claim.heartbeat = heartbeat.as_ref().and_then(|renewal| renewal.heartbeat);
+        let record = claim.write();
+        let ttl = if is_alone { CLAIM_TTL } else { LONG_CLAIM_TTL };
+        let is_claimed = self.replace(name, replaces, Some((record.clone(), ttl))).await?;
+        if !is_claimed {
             return Ok(None);
         }
         let token = Some(Token::of(&record));
-        let renewal =
-            shared.unwrap_or_else(|| self.renew_with(None, Arc::clone(self).renew(name.to_owned(), record)));
+        let renewal = match heartbeat {
+            Some(heartbeat) => heartbeat,
+            None => self.renew_with(None, Arc::clone(self).renew(name.to_owned(), record)),
+        };
         Ok(Some(HeldClaim { tier: Arc::clone(self), name: name.to_owned(), token, renewal: Some(renewal) }))
     }
 
     /// Whether the holder of a claim with this remaining time to live still runs.
     pub(super) async fn is_alive(&self, claim: Claim, remaining: Duration) -> bool {
         let Some(heartbeat) = claim.heartbeat else { return is_recent(remaining, CLAIM_TTL) };
+        // The heartbeat is first written after a pause, so a young claim counts without it.
         if is_recent(remaining, LONG_CLAIM_TTL) {
             return true;
         }
         let read = self.call(self.config.tier.read(Some(&self.names.heartbeat(heartbeat)), &[])).await;
-        read.ok().and_then(|read| read.value).is_some_and(|(_, remaining)| is_recent(remaining, CLAIM_TTL))
+        let Ok(read) = read else { return false };
+        read.value.is_some_and(|(_, remaining)| is_recent(remaining, CLAIM_TTL))
     }
 
-    /// The heartbeat of this process. It runs while a claim has it.
+    /// The heartbeat of this process, which starts now unless it is running. The tier holds it weakly, so it
+    /// stops with the last claim that names it.
     fn heartbeat(self: &Arc<Self>) -> Arc<Renewal> {
         let mut current = self.heartbeat.lock();
-        Weak::upgrade(&current).unwrap_or_else(|| {
-            let id = random_number();
-            let renewal = self.renew_with(Some(id), Arc::clone(self).beat(self.names.heartbeat(id)));
-            *current = Arc::downgrade(&renewal);
-            renewal
-        })
+        if let Some(running) = Weak::upgrade(&current) {
+            return running;
+        }
+        let id = random_number();
+        let renewal = self.renew_with(Some(id), Arc::clone(self).beat(self.names.heartbeat(id)));
+        *current = Arc::downgrade(&renewal);
+        renewal
     }
 
+    /// Runs `task` on the thread of the tier until the result is dropped.
     fn renew_with(
         &self,
         heartbeat: Option<u64>,
@@ -184,18 +201,21 @@ impl SecondTier {
         Arc::new(Renewal { heartbeat, _task: Task(self.worker().spawn(task).abort_handle()) })
     }
 
-    /// A quick load ends before the first write. Nobody else writes this name, but the tier may lose it.
+    /// Writes the heartbeat again and again. The pause comes first, so that a quick load costs no write.
     async fn beat(self: Arc<Self>, name: String) {
         let record = Claim::new(&[]).write();
         loop {
             system_sleep(RENEW_EVERY).await;
             let new = || Some((record.clone(), CLAIM_TTL));
             if let Ok(false) = self.replace(&name, &Token::of(&record), new()).await {
+                // Nobody else writes this name. So this is the first beat, or the tier has lost the record.
                 let _ = self.replace(&name, &Token::ABSENT, new()).await;
             }
         }
     }
 
+    /// Renews the time to live of a claim until the claim is gone. After an error of the tier it may still be
+    /// there, so the next round tries again.
     async fn renew(self: Arc<Self>, name: String, record: Bytes) {
         let token = Token::of(&record);
         loop {
@@ -214,7 +234,8 @@ impl SecondTier {
         wait: &mut Wait<'_>,
         is_alone: bool,
     ) -> Option<HeldClaim> {
-        let (name, mut attempts) = (self.names.claim_beside(record), 0);
+        let name = self.names.claim_beside(record);
+        let mut attempts = 0;
         while attempts < CLAIM_ATTEMPTS {
             let present = self.call(self.config.tier.read(Some(&name), &[])).await.ok()?.value;
             let token = Token::of_present(present.as_ref());
@@ -222,13 +243,17 @@ impl SecondTier {
                 && let Some(Record::Claim(claim)) = Record::read(&stored)
                 && self.is_alive(claim, remaining).await
             {
-                if !wait.pause(self, &token).await {
+                // A living process has the claim. `wait` limits these rounds, so they are no attempts.
+                let has_paused = wait.pause(self, &token).await;
+                if !has_paused {
                     return None;
                 }
-            } else if let Some(held) = self.claim((&name, &token), Claim::new(&[]), is_alone).await.ok()? {
-                return Some(held);
-            } else {
-                attempts += 1;
+                continue;
+            }
+            match self.claim((&name, &token), Claim::new(&[]), is_alone).await.ok()? {
+                Some(held) => return Some(held),
+                // Another process was faster.
+                None => attempts += 1,
             }
         }
         None

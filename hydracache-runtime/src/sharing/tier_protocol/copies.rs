@@ -15,29 +15,35 @@ use crate::lease::{Near, SeenMarkers};
 /// Makes every invalidation final here that the tier has accepted before this call.
 pub(crate) async fn catch_up(engine: &Engine) {
     let Some(tier) = second_tier(engine) else { return };
-    // Nobody reports the changes of copies without a lease.
+    // Nobody reports the changes of copies without a lease, so this ends all that exist now.
     tier.copies.caught_up.fetch_max(engine.validity.next_seq(), Ordering::AcqRel);
-    // The answer follows the reports under its own lease, but not those of an earlier connection.
+    // When a read returns, the earlier changes have been reported, but only under the lease of that read.
+    // Copies under the lease of an earlier connection may have missed some.
     let read = tier.call(tier.config.tier.read(None, &[tier.names.all()])).await;
-    if !read.is_ok_and(|read| !tier.near.has_lease_besides(read.lease.as_ref())) {
+    let may_miss_changes = match read {
+        Ok(read) => tier.near.has_lease_besides(read.lease.as_ref()),
+        Err(_) => true,
+    };
+    if may_miss_changes {
         engine.flush(Initiator::Node(super::invalidations::TIER));
     }
+}
+
+/// The copy of the entry itself, and those of the values that it was made of.
+fn exact_copies(entry: &Entry) -> impl Iterator<Item = &Arc<Near>> {
+    let inner = entry.dependencies().into_iter().flat_map(|all| all.exact_copies());
+    entry.near().into_iter().chain(inner)
 }
 
 impl SecondTier {
     /// Lets a copy whose lease ends before `needed_until` be used again, if none of its markers has changed.
     /// Otherwise a new connection, or a tier that reports no changes, would cost a load.
     pub(crate) async fn confirm(&self, engine: &Engine, key: &str, entry: &Entry, needed_until: Tick) {
+        // The stamp is taken before the read, because the markers may change right after it.
         let since = engine.read_stamp();
         let ends_early = entry.copies().any(|near| near.end() <= needed_until);
         let knows_markers = |near: &Arc<Near>| near.markers.get().is_some_and(|seen| !seen.all().is_empty());
-        let exact = || {
-            entry
-                .near()
-                .into_iter()
-                .chain(entry.dependencies().into_iter().flat_map(|all| all.exact_copies()))
-        };
-        if !ends_early || !exact().all(knows_markers) || !self.is_up_to_date(engine).await {
+        if !ends_early || !exact_copies(entry).all(knows_markers) || !self.is_up_to_date(engine).await {
             return;
         }
         let Ok(mut names) = self.inner_names(entry) else { return };
@@ -45,13 +51,15 @@ impl SecondTier {
         let names: Vec<String> = names.into_iter().collect();
         let Ok(read) = self.read(None, &names).await else { return };
         let current: HashSet<_> = SeenMarkers::of_read(&names, &read.markers).all().iter().copied().collect();
-        let seen = exact().filter_map(|near| near.markers.get()).flat_map(SeenMarkers::all);
-        if seen.copied().collect::<HashSet<_>>() == current {
-            for near in entry.copies() {
-                near.confirm(since.at.plus(nanos(self.config.near_lease)), since.stamp);
-                if let Some(lease) = &read.lease {
-                    near.begin_lease(lease.end());
-                }
+        let seen = exact_copies(entry).filter_map(|near| near.markers.get()).flat_map(SeenMarkers::all);
+        let is_unchanged = seen.copied().collect::<HashSet<_>>() == current;
+        if !is_unchanged {
+            return;
+        }
+        for near in entry.copies() {
+            near.confirm(since.at.plus(nanos(self.config.near_lease)), since.stamp);
+            if let Some(lease) = &read.lease {
+                near.begin_lease(lease.end());
             }
         }
     }
@@ -63,19 +71,16 @@ impl SecondTier {
         engine: &Arc<Engine>,
         key: StoreKey,
     ) -> impl Send + Sync + use<> {
-        let (tier, engine) = (Arc::clone(self), Arc::downgrade(engine));
+        let tier = Arc::clone(self);
+        let engine = Arc::downgrade(engine);
         let confirm = async move {
             loop {
                 system_sleep(tier.config.near_lease / 4).await;
                 let Some(engine) = engine.upgrade() else { return };
                 let Some(entry) = engine.peek_valid(key.as_ref()) else { return };
-                tier.confirm(
-                    &engine,
-                    key.as_str(),
-                    &entry,
-                    engine.now().plus(nanos(tier.config.near_lease / 2)),
-                )
-                .await;
+                // The copy must last beyond the next round, so this looks ahead for two pauses.
+                let needed_until = engine.now().plus(nanos(tier.config.near_lease / 2));
+                tier.confirm(&engine, key.as_str(), &entry, needed_until).await;
             }
         };
         Task(self.worker().spawn(confirm).abort_handle())

@@ -4,6 +4,7 @@
 //! write has overlapped, the value is stored again under the new marker, as one that has just expired.
 
 use super::SecondTier;
+use super::overwrite::KeyChange;
 use crate::base::time::clock::nanos;
 use crate::invalidation::CacheInvalidation;
 use crate::sharing::tier_storage::{Record, Token, Value};
@@ -12,27 +13,35 @@ use crate::sharing::tier_storage::{Record, Token, Value};
 /// value.
 pub(super) const EXPIRED: u64 = u64::MAX;
 
-/// A server rounds the time that a value has left to milliseconds.
+/// A margin in nanoseconds, because a server rounds the time that a value has left to milliseconds.
 const ROUNDING: u64 = 2_000_000;
 
 impl SecondTier {
-    /// Takes the markers that it has changed out of `markers`.
+    /// Keeps the values of the keys that `message` expires. The markers that this has changed are taken out
+    /// of `markers`, because a second change would end the kept values.
     pub(super) async fn keep_expired(&self, message: &CacheInvalidation, markers: &mut Vec<String>) {
         let all = message.each();
-        let keep = all.iter().filter_map(|one| {
-            let CacheInvalidation::Expire(key) = one else { return None };
+        let mut expiring = Vec::new();
+        for one in all {
+            let CacheInvalidation::Expire(key) = one else { continue };
             let own: Vec<_> = self.names.of_key(key).collect();
+            // If the same message also removes the key, its value must not stay.
             let is_removed = all.iter().any(|other| {
                 matches!(other, CacheInvalidation::Key(_))
                     && self.names.of_invalidation(other).iter().any(|marker| own.contains(marker))
             });
-            (!is_removed).then(|| self.expire(key, own))
-        });
-        let changed = futures_util::future::join_all(keep.collect::<Vec<_>>()).await;
+            if !is_removed {
+                expiring.push(self.expire(key, own));
+            }
+        }
+        let changed = futures_util::future::join_all(expiring).await;
         markers.retain(|marker| !changed.iter().flatten().flatten().any(|done| done == marker));
     }
 
-    /// Returns the markers of the key if it has changed them.
+    /// Changes the markers of a key, whose names are `own`, and stores its value again as an expired one.
+    ///
+    /// Returns `own` if that change is done. After `None`, the caller changes the markers as usual, which
+    /// ends the value.
     async fn expire(&self, key: &str, own: Vec<String>) -> Option<Vec<String>> {
         for fingerprint in self.types_of(key).await {
             let name = self.name_of_value(fingerprint, self.codec, key)?;
@@ -44,20 +53,22 @@ impl SecondTier {
                 continue;
             };
             let before = read.markers[0]?;
-            if !markers.iter().any(|(name, seen)| *name == own[0] && *seen == before) {
+            // The new marker would bring back a value that an earlier invalidation of the key has ended.
+            let is_current = markers.iter().any(|(name, seen)| *name == own[0] && *seen == before);
+            let has_stale_window = history.fresh_for != history.kept_for;
+            if !is_current || !has_stale_window {
                 continue;
             }
-            // Such a value has no stale window.
-            if history.fresh_for == history.kept_for {
-                continue;
-            }
-            if !self.change_key_from(key, &mut markers).await? {
+            let change = self.change_key_from(key, &mut markers).await;
+            if change != KeyChange::Alone {
                 return None;
             }
-            history.fresh_for =
-                history.fresh_for.min(history.kept_for.saturating_sub(nanos(left).saturating_add(ROUNDING)));
+            // The value has been fresh until a moment ago. The margin keeps a reader from finding it fresh.
+            let age = history.kept_for.saturating_sub(nanos(left).saturating_add(ROUNDING));
+            history.fresh_for = history.fresh_for.min(age);
             history.replaced_body = EXPIRED;
             let record = history.write(&markers, &payload, self.config.compress_from);
+            // If this fails, only the stale value is lost: the markers are changed.
             drop(self.replace(&name, &Token::of(&stored), Some((record, left))).await);
             return Some(own);
         }

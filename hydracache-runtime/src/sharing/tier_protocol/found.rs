@@ -35,10 +35,11 @@ pub(crate) struct FoundInTier {
 }
 
 impl FoundInTier {
-    /// Limits the entry of the copy in memory.
+    /// Gives the copy in memory the life, the lease and the markers of this value.
     pub(crate) fn limit(self, spec: &mut EntrySpec) {
-        (spec.life, spec.copy_use, spec.markers) =
-            (Some(self.life), self.copy_use, Some(SeenMarkers::new(&self.markers)));
+        spec.life = Some(self.life);
+        spec.copy_use = self.copy_use;
+        spec.markers = Some(SeenMarkers::new(&self.markers));
     }
 }
 
@@ -65,26 +66,34 @@ impl Reader<'_> {
                 is_manually_expired: false,
             });
         };
-        let loaded_at = read_at.minus(history.kept_for.saturating_sub(nanos(remaining)));
+        // The age follows from the time that the tier has left, so the clocks of processes need not agree.
+        let age = history.kept_for.saturating_sub(nanos(remaining));
+        let loaded_at = read_at.minus(age);
         let fresh_until = loaded_at.plus(history.fresh_for.min(history.kept_for));
-        (read_at < fresh_until.plus(self.stale_window)).then_some(Life {
-            loaded_at,
-            fresh_until,
-            read_at,
-            is_manually_expired: history.replaced_body == super::expire::EXPIRED,
-        })
+        if read_at >= fresh_until.plus(self.stale_window) {
+            return None;
+        }
+        let is_manually_expired = history.replaced_body == super::expire::EXPIRED;
+        Some(Life { loaded_at, fresh_until, read_at, is_manually_expired })
     }
 
-    /// If another body of the reader's function has made the value: the id of that body, and whether its
-    /// record has replaced one of this body.
-    pub(super) fn other_body(self, history: &History) -> Option<(u64, bool)> {
+    /// The body that has made the value, if that is another body of the reader's own function.
+    pub(super) fn other_body(self, history: &History) -> Option<OtherBody> {
         let own = Definition::all_of(self.namespace).next()?;
-        let other = history
-            .definitions
-            .first()
-            .filter(|first| first.function == own.function && !first.is_current())?;
-        Some((other.id, history.replaced_body == own.id))
+        // The definitions after the first are those of inner functions.
+        let maker = history.definitions.first()?;
+        if maker.function != own.function || maker.is_current() {
+            return None;
+        }
+        Some(OtherBody { id: maker.id, has_replaced_own: history.replaced_body == own.id })
     }
+}
+
+/// A body of a function that differs from the one in this process, as during a deploy.
+pub(super) struct OtherBody {
+    pub(super) id: u64,
+    /// Its record has replaced one that the body in this process had made, so both bodies are running.
+    pub(super) has_replaced_own: bool,
 }
 
 /// A copy in memory that is due for its refresh, or has expired.
@@ -101,6 +110,10 @@ impl Outdated {
         Self { record, loaded_at: entry.created, fresh_until: entry.fresh_until() }
     }
 
+    /// Whether `found` is a newer value that stays fresh for longer.
+    ///
+    /// The times of a record are computed anew at each read, so the very record of this copy could look
+    /// newer. Its id rules that out.
     pub(super) fn is_renewed_by(self, found: &FoundInTier) -> bool {
         self.record != Some(found.record)
             && self.loaded_at <= found.life.loaded_at
@@ -117,15 +130,18 @@ impl SecondTier {
         reader: Reader<'_>,
         markers: &[String],
     ) -> Option<FoundInTier> {
-        let (name, read_at) =
-            (self.name_of_value(fingerprint, engine.codec().id(), reader.key)?, engine.now());
+        let name = self.name_of_value(fingerprint, engine.codec().id(), reader.key)?;
+        let read_at = engine.now();
         let read = self.read(Some(&name), markers).await.ok()?;
-        match Record::read(&read.value.as_ref()?.0) {
-            Some(Record::Value(value)) => return self.valid(value, reader, (&read, read_at), markers).await,
-            Some(Record::Claim(_)) => {}
-            None => self.record_unreadable(),
+        let (stored, _) = read.value.as_ref()?;
+        match Record::read(stored) {
+            Some(Record::Value(value)) => self.valid(value, reader, (&read, read_at), markers).await,
+            Some(Record::Claim(_)) => None,
+            None => {
+                self.record_unreadable();
+                None
+            }
         }
-        None
     }
 
     /// The value that `read` has found, unless it is too old, invalidated, or made by other code.
@@ -158,27 +174,23 @@ impl SecondTier {
         let in_record: HashMap<&String, Marker> =
             markers.iter().map(|(name, marker)| (name, *marker)).collect();
         let current = |name: &String| read.markers.get(*positions.get(name)?).copied().flatten();
-        let stored = |name: &String| in_record.get(name).copied();
-        let is_portable =
-            |name: &String| declared.iter().any(|key| self.names.portable(key).as_ref() == Some(name));
         let mut copy_use = CopyUse::under(read.lease.clone());
-        // As they were just read. Those of the record are equal, but may not tell their time.
+        // The copy keeps the markers as they were just read. Those of the record are equal, but may not tell
+        // their time.
         let mut seen: Vec<_> =
             declared.iter().filter_map(|name| Some((name.clone(), current(name)?))).collect();
         if !planted(PlantedBug::NoMarkerCheck) {
-            // Also if the value has no such marker: it was stored by a version of the program with other
-            // tags.
-            let holds = |name: &String| match stored(name) {
-                Some(marker) => current(name) == Some(marker),
-                // Before 0.1.14, the tags of queries and keys with type arguments had no second form.
-                None => {
-                    (self.names.tag_of(name).is_some_and(is_internal) || is_portable(name))
-                        && !current(name).is_some_and(|it| it.is_change())
+            for name in declared {
+                let holds = match in_record.get(name) {
+                    Some(marker) => current(name) == Some(*marker),
+                    None => self.may_lack(name, current(name), declared),
+                };
+                if !holds {
+                    return None;
                 }
-            };
-            if !declared.iter().all(holds) {
-                return None;
             }
+            // The record may have more markers: those of tags from its value, and those of inner values. The
+            // caller could not know them, so they take a second read.
             let (names, expected): (Vec<_>, Vec<_>) =
                 markers.iter().filter(|(name, _)| !positions.contains_key(name)).cloned().unzip();
             if !names.is_empty() {
@@ -191,15 +203,31 @@ impl SecondTier {
                 seen.extend(names.into_iter().zip(added.markers.into_iter().flatten()));
             }
         }
-        // The entry's own tags come first. Those that do not fit remain dependencies.
-        let tags = || markers.iter().filter_map(|(name, _)| self.names.tag_of(name));
-        let most = if counted(tags()) > MAX_TAGS { MAX_TAGS } else { usize::MAX };
-        let tags = tags().take(most).map(str::to_owned).collect();
+        let tags = self.tags_of_copy(&markers);
         let inner = markers
             .iter()
             .filter(|(name, _)| !positions.contains_key(name))
             .flat_map(|(name, _)| self.names_of(name))
             .collect();
         Some(FoundInTier { payload, life, copy_use, tags, inner, record, markers: seen })
+    }
+
+    /// Whether a record is valid although it lacks the declared marker `name`, whose state is `current`.
+    ///
+    /// Usually it is not: a version of the program with other tags has stored it. But before 0.1.14, the tags
+    /// of queries and keys with type arguments had no second form. A record may lack the marker of such a
+    /// form as long as no invalidation has changed that marker.
+    fn may_lack(&self, name: &String, current: Option<Marker>, declared: &[String]) -> bool {
+        let is_second_form = self.names.tag_of(name).is_some_and(is_internal)
+            || declared.iter().any(|key| self.names.portable(key).as_ref() == Some(name));
+        is_second_form && !current.is_some_and(|marker| marker.is_change())
+    }
+
+    /// The tags among the markers of a record, as many as an entry may have. The value's own tags come first
+    /// in a record. Those that do not fit remain dependencies.
+    fn tags_of_copy(&self, markers: &[(String, Marker)]) -> Vec<String> {
+        let tags = || markers.iter().filter_map(|(name, _)| self.names.tag_of(name));
+        let most = if counted(tags()) > MAX_TAGS { MAX_TAGS } else { usize::MAX };
+        tags().take(most).map(str::to_owned).collect()
     }
 }

@@ -42,7 +42,8 @@ pub(crate) struct Taker<'a> {
 }
 
 impl Taker<'_> {
-    /// See [`Takes`]. It leaves the value in `taken`.
+    /// Decodes the value into `taken`, and runs the hook of the reader on it. Returns the tags that the
+    /// record needs, or `None` if the value cannot be decoded or the hook refuses it.
     pub(crate) fn take(
         &self,
         (tier, engine): (&SecondTier, &Engine),
@@ -50,25 +51,34 @@ impl Taker<'_> {
         taken: &mut Option<Taken>,
     ) -> Option<EntryTags> {
         let decoded = self.format.decode(&found.payload, engine.codec(), self.settings.version);
-        let value = decoded.inspect_err(self.on_unreadable).inspect_err(|_| tier.record_unreadable()).ok()?;
-        let overrides = self.hook.map(|hook| hook.call(value.value()));
-        let (_, Some(overrides)) = taken.insert((value, overrides)) else {
-            return Some(EntryTags::default());
+        let value = match decoded {
+            Ok(value) => value,
+            Err(error) => {
+                (self.on_unreadable)(&error);
+                tier.record_unreadable();
+                return None;
+            }
         };
+        let overrides = self.hook.map(|hook| hook.call(value.value()));
+        let (_, overrides) = taken.insert((value, overrides));
+        // A reader without a hook takes each value, and adds no tags.
+        let Some(overrides) = overrides else { return Some(EntryTags::default()) };
         overrides.allow_for_age(found.life);
         overrides.tags_of_record(self.settings.absent, self.expects_tags)
     }
 }
 
 impl SecondTier {
-    /// The note for a value in `namespace` whose loader has read `inner`.
+    /// The note for a value in `namespace` whose loader has read `inner`: eight bytes with the label of this
+    /// cache (see `siblings.rs`), and then the terms.
     pub(super) fn note(&self, namespace: &str, inner: &[Name]) -> Vec<u8> {
         let mut note = self.role().label.to_le_bytes().to_vec();
         Terms::new(self.cache, namespace, inner).write(&mut note);
         note
     }
 
-    /// Step 1. `namespace` is that of a reader that can load the value.
+    /// Step 1: whether this code and this cache would have stored the value. `namespace` is that of a reader
+    /// that can load the value.
     pub(super) fn is_own(&self, value: &Value, key: &str, namespace: &str) -> bool {
         let note = note::of(&value.payload).and_then(<[u8]>::split_first_chunk);
         let identity = Identity {
@@ -83,7 +93,8 @@ impl SecondTier {
             && self.role().may_read(key, note.map(|(label, _)| u64::from_le_bytes(*label)))
     }
 
-    /// Step 2, for a valid value.
+    /// Step 2: offers a valid value to the reader. `None` if the reader refuses it, or gives it a tag whose
+    /// invalidations the record would not notice.
     pub(super) async fn accept(&self, mut found: FoundInTier, takes: Takes<'_>) -> Option<FoundInTier> {
         let tags = takes(&found)?;
         let missing = self.missing_markers(&found, &tags);
@@ -96,12 +107,19 @@ impl SecondTier {
         }
         let read = self.create(&missing).await.ok()?;
         for (name, marker) in missing.into_iter().zip(read.markers) {
-            found.markers.push((name, marker.filter(|marker| !marker.is_change())?));
+            let marker = marker?;
+            // An invalidation has made this marker, and may have come after the load of the value.
+            if marker.is_change() {
+                return None;
+            }
+            found.markers.push((name, marker));
         }
         found.copy_use = found.copy_use.and(read.lease.as_ref());
         Some(found)
     }
 
+    /// The names of the markers that the reader needs and the record lacks. For a record without a note, the
+    /// second markers of keys with type arguments are needed too.
     fn missing_markers(&self, found: &FoundInTier, tags: &EntryTags) -> Vec<String> {
         let mut needed: Vec<_> = tags.names().map(|tag| self.names.tag(tag)).collect();
         if note::of(&found.payload).is_none() {

@@ -36,47 +36,56 @@ impl SecondTier {
                     markers.extend(self.names.of_entry(text, std::iter::empty()));
                 }
                 Kind::Tag => _ = markers.insert(self.names.tag(text)),
-                // Each key has their markers.
+                // `of_entry` adds the markers of the flush and of the namespace to those of each key.
                 Kind::Flush | Kind::Namespace => {}
                 Kind::AnyTag => return Err(EVERY_TAG),
                 Kind::KeyPrefix | Kind::TagPrefix | Kind::Anything => unreachable!("the names are exact"),
             }
         }
-        if all.exact_copies().any(|near| near.markers.get().is_some_and(|seen| seen.all().is_empty())) {
+        // A copy with an empty list of markers will never learn them.
+        let has_unseen_call =
+            all.exact_copies().any(|near| near.markers.get().is_some_and(|seen| seen.all().is_empty()));
+        if has_unseen_call {
             return Err("its loader makes a call that the tier does not see, such as a bypassed one");
         }
         Ok(markers)
     }
 
-    /// Adds the markers as they were when the inner values were read. `None` if one is not known, or has
-    /// changed between two reads.
+    /// Adds the markers with these `names` to `markers`, as they were when the inner values were read. The
+    /// present markers would hide an invalidation since then.
+    ///
+    /// Returns `false` if a marker is not known, or has changed between two reads. The value must then stay
+    /// out of the tier.
     pub(super) async fn add_inner(
         &self,
         markers: &mut Vec<(String, Marker)>,
         mut names: BTreeSet<String>,
         all: &Dependencies,
-    ) -> Option<()> {
+    ) -> bool {
         let mut seen: HashMap<u64, Marker> = SeenMarkers::new(markers).all().iter().copied().collect();
-        let mut add = |markers: &SeenMarkers| {
-            let is_same = |(name, marker): &(u64, Marker)| seen.entry(*name).or_insert(*marker) == marker;
-            (markers.is_unread() || markers.all().iter().all(is_same)).then_some(())
-        };
         for near in all.exact_copies().collect::<Vec<_>>() {
             self.wait_for_markers(near).await;
-            add(near.markers.get()?)?;
+            let Some(of_copy) = near.markers.get() else { return false };
+            if !merge_seen(&mut seen, of_copy) {
+                return false;
+            }
         }
-        add(&self.read_late(&names, all).await?)?;
+        let Some(read_late) = self.read_late(&names, all).await else { return false };
+        if !merge_seen(&mut seen, &read_late) {
+            return false;
+        }
         for (own, _) in &*markers {
             names.remove(own);
         }
         for name in names {
-            let marker = *seen.get(&SeenMarkers::hash(&name))?;
+            let Some(&marker) = seen.get(&SeenMarkers::hash(&name)) else { return false };
             markers.push((name, marker));
         }
-        Some(())
+        true
     }
 
-    /// A value that has added tags learns their markers in the background.
+    /// Waits while a copy may still learn its markers, for about the timeout of the tier at most. A value
+    /// that has added tags learns their markers in the background.
     pub(crate) async fn wait_for_markers(&self, near: &Near) {
         let mut pause = Duration::from_millis(1);
         while near.expects_markers() && pause < self.config.timeout {
@@ -85,7 +94,7 @@ impl SecondTier {
         }
     }
 
-    /// What a marker of a record stands for.
+    /// The dependencies that a marker of a record stands for.
     pub(super) fn names_of<'a>(&self, marker: &'a str) -> impl Iterator<Item = Name> + use<'a> {
         let exact = match self.names.parts_of(marker) {
             Some(("k", key)) => Some((Kind::Key, key)),
@@ -93,9 +102,28 @@ impl SecondTier {
             Some(("n", segment)) => Some((Kind::Namespace, segment)),
             _ => None,
         };
-        // A concealed key may be any key of its function.
-        let wide =
-            Names::number_of_concealed(marker).and(exact).map(|(_, key)| (Kind::KeyPrefix, name_prefix(key)));
+        // The name of a concealed marker lacks the arguments, so it may stand for any key of its function.
+        let is_concealed = Names::number_of_concealed(marker).is_some();
+        let wide = match exact {
+            Some((_, key)) if is_concealed => Some((Kind::KeyPrefix, name_prefix(key))),
+            _ => None,
+        };
         exact.into_iter().chain(wide).map(|(kind, text)| Name { kind, text: text.to_owned() })
     }
+}
+
+/// Adds `more` to the markers that were seen. Returns `false` if a name was seen with two different markers,
+/// which means that an invalidation came between two reads.
+fn merge_seen(seen: &mut HashMap<u64, Marker>, more: &SeenMarkers) -> bool {
+    // Unread markers are only placeholders. `read_late` finds the real ones.
+    if more.is_unread() {
+        return true;
+    }
+    for (name, marker) in more.all() {
+        let first = seen.entry(*name).or_insert(*marker);
+        if first != marker {
+            return false;
+        }
+    }
+    true
 }

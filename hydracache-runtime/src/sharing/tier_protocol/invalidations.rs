@@ -1,11 +1,10 @@
 //! Invalidations to and from the tier.
 //!
-//! They take the way of an invalidation bus: a queue keeps them in order until the tier has accepted them,
-//! callers can wait for that, and if too many wait, one change of everything replaces them. See
-//! `bus_worker/`.
+//! Invalidations go to the tier as they go to a bus, see `bus_worker/`. A queue keeps them in order until the
+//! tier has accepted them, and callers can wait for that. If too many wait, one flush replaces them.
 //!
-//! A local tier gets them at once, on the thread of the caller. Only its sync takes the queue, and an
-//! invalidation that has failed.
+//! A local tier gets them at once, on the thread of the caller. Only its sync goes through the queue, and so
+//! does an invalidation that has failed.
 
 use std::future::pending;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -16,7 +15,7 @@ use async_trait::async_trait;
 use super::absences::Absences;
 use super::late_tags::LateMarkers;
 use super::overwrite::Overwrites;
-use super::{SecondTier, TierConfig};
+use super::{SecondTier, TierConfig, connected_tier};
 use crate::base::error::{CacheResult, Error};
 use crate::base::sync::{Arc, AtomicU64, PlainMutex, block_on};
 use crate::base::time::clock::SystemClock;
@@ -37,6 +36,7 @@ pub(super) const TIER: &str = "second tier";
 
 /// Connects the cache to its second tier and starts the thread that sends invalidations.
 pub(crate) fn join_tier(engine: &Arc<Engine>, config: TierConfig) -> Result<(), Error> {
+    // A record lists a marker for each key and tag that its loader has read, so their names must be kept.
     engine.version_table().keep_exact_names();
     let names = Names::new(&engine.config().name);
     let near = near_copies(engine, &config);
@@ -71,6 +71,7 @@ pub(crate) fn join_tier(engine: &Arc<Engine>, config: TierConfig) -> Result<(), 
     Sharing::start(engine).tier.get().expect("it was just set").config.tier.start(near)
 }
 
+/// What the tier uses to report changes to the memory. The cache owns the tier, so this holds it weakly.
 fn near_copies(engine: &Arc<Engine>, config: &TierConfig) -> NearCopies {
     let weak = Arc::downgrade(engine);
     let report = move |marker: Option<&str>| {
@@ -88,11 +89,11 @@ fn near_copies(engine: &Arc<Engine>, config: &TierConfig) -> NearCopies {
         .with_standby(&engine.config().standby)
 }
 
-/// Invalidates what depends on a marker of the tier that has changed.
+/// Invalidates what depends on a marker of the tier that has changed. `None` stands for all markers.
 fn on_report(engine: &Engine, marker: Option<&str>) {
     let by = Initiator::Node(TIER);
     let Some(marker) = marker else { return engine.flush(by) };
-    let Some(tier) = Sharing::of(engine).and_then(|sharing| sharing.tier.get()) else { return };
+    let Some(tier) = connected_tier(engine) else { return };
     let ended = if tier.names.is_epoch(marker) {
         tier.absences.invalidations()
     } else {
@@ -100,7 +101,8 @@ fn on_report(engine: &Engine, marker: Option<&str>) {
     };
     for what in ended {
         let what = match what {
-            // A prefix would search the whole memory.
+            // Invalidating a prefix searches the whole memory. For the keys of a function, its namespace has
+            // the same effect, unless the manual API has used such a key without the namespace.
             CacheInvalidation::Prefix(function)
                 if Names::is_lasting(marker) && tier.copies.has_raw_keys_of_functions.get().is_none() =>
             {
@@ -115,13 +117,18 @@ fn on_report(engine: &Engine, marker: Option<&str>) {
 }
 
 impl SecondTier {
-    /// Changes the markers before it returns, if the tier is local. Returns whether it has.
+    /// Takes an invalidation of this process. Returns `true` if its markers are changed now, which only a
+    /// local tier does. Otherwise the caller must queue the invalidation.
     pub(in crate::sharing) fn change_now(&self, what: &CacheInvalidation) -> bool {
         self.count_for_overwrites(what);
         self.note_large_write(what);
-        self.config.tier.is_local() && block_on(self.change(what)).is_ok()
+        if !self.config.tier.is_local() {
+            return false;
+        }
+        block_on(self.change(what)).is_ok()
     }
 
+    /// Changes the markers of an invalidation in the tier.
     async fn change(&self, what: &CacheInvalidation) -> CacheResult<()> {
         let mut markers = self.names.of_invalidation(what);
         if markers.is_empty() {
@@ -131,6 +138,7 @@ impl SecondTier {
         self.keep_expired(what, &mut markers).await;
         let changed = self.change_markers(markers, self.config.marker_ttl()).await;
         if changed.is_err() {
+            // The tier seems to be down, so the step of the large writes is repeated with this invalidation.
             self.large_writes.lock().extend(unchanged);
         }
         changed
@@ -144,6 +152,7 @@ struct Publisher(Arc<SecondTier>);
 #[async_trait]
 impl CacheInvalidationBus for Publisher {
     async fn publish(&self, message: CacheInvalidationMessage) -> CacheResult<()> {
+        // A position lets the receivers of a bus notice lost messages. A tier has no use for it.
         if *message.invalidation() == CacheInvalidation::Position {
             return Ok(());
         }

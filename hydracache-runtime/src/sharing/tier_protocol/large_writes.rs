@@ -1,7 +1,7 @@
 //! A write with many targets acts as one in the tier.
 //!
-//! Its markers are changed in parts. In between, another process could rebuild a total from rows that have
-//! not had their turn. So all of them first lose their values in one step.
+//! The markers of such a write are changed in parts. In between, another process could rebuild a total from
+//! rows whose markers are still the old ones. So one atomic step first changes or removes all the markers.
 
 use std::mem;
 
@@ -16,20 +16,25 @@ const FEW_TARGETS: u64 = 16;
 const MAX_MARKERS: usize = 400_000;
 
 impl SecondTier {
-    /// Call it before the write is queued.
+    /// Remembers the markers of a large write for the atomic step. Call it before the write is queued, so
+    /// that the step comes before its first part.
     pub(super) fn note_large_write(&self, write: &CacheInvalidation) {
-        if write.count() > if self.config.tier.is_local() { 1 } else { FEW_TARGETS } {
-            let mut markers = self.names.of_invalidation(write);
-            self.leave_to_overwrites(&mut markers);
-            let mut waiting = self.large_writes.lock();
-            if waiting.len() + markers.len() <= MAX_MARKERS {
-                waiting.extend(markers);
-            }
+        let most_in_one_piece = if self.config.tier.is_local() { 1 } else { FEW_TARGETS };
+        if write.count() <= most_in_one_piece {
+            return;
+        }
+        let mut markers = self.names.of_invalidation(write);
+        self.leave_to_overwrites(&mut markers);
+        let mut waiting = self.large_writes.lock();
+        if waiting.len() + markers.len() <= MAX_MARKERS {
+            waiting.extend(markers);
         }
     }
 
-    /// Returns the markers that may be unchanged. They get another attempt only if the tier is down, so that
-    /// a step which is too large for it cannot stop all invalidations.
+    /// Takes the atomic step for all large writes that wait. Returns their markers if it may have failed.
+    ///
+    /// The caller gives those another attempt only if the tier is down. So a step that is too large for the
+    /// tier cannot stop all invalidations.
     pub(super) async fn change_large_writes(&self) -> Vec<String> {
         let markers = mem::take(&mut *self.large_writes.lock());
         if markers.is_empty() {

@@ -14,7 +14,7 @@ use crate::key::tag::implied;
 use crate::lease::{Marker, SeenMarkers};
 use crate::sharing::tier_storage::Names;
 
-/// More than two records can have.
+/// How many markers are remembered before all are forgotten. The tags of the two largest records fit.
 const REMEMBERED: usize = 100_000;
 
 /// The markers that were read after disturbed loads.
@@ -23,7 +23,7 @@ pub(super) struct LateMarkers(PlainMutex<Seen>);
 
 #[derive(Default)]
 struct Seen {
-    /// Counts those reads.
+    /// The number of such reads so far, which serves as a clock.
     time: u64,
     /// By the hash of its tag: a marker, and when it was first seen.
     markers: HashMap<u64, ([u8; 16], u64)>,
@@ -34,11 +34,14 @@ struct Seen {
 pub(super) struct BeforeLoad {
     /// Empty if the value cannot add tags.
     pub(super) epochs: Vec<Marker>,
+    /// The value of [`Seen::time`].
     time: u64,
 }
 
 impl BeforeLoad {
+    /// Whether the epoch of a tag is as it was before the load. `marker` and `epochs` were read after it.
     fn has_epoch_of(&self, tag: &str, marker: Option<Marker>, epochs: &[Option<Marker>]) -> bool {
+        // The marker of an absence is made of all epochs, see `absences.rs`.
         if implied::is_absence(tag) {
             return marker.is_some() && marker == Marker::of_all(&self.epochs);
         }
@@ -48,9 +51,11 @@ impl BeforeLoad {
 }
 
 impl LateMarkers {
-    /// Call it before the source is used.
+    /// Records the epochs and the time at the start of a load. Call it before the source is used.
     pub(super) fn begin_load(&self, epochs: &[Marker]) -> BeforeLoad {
-        BeforeLoad { epochs: epochs.to_vec(), time: if epochs.is_empty() { 0 } else { self.0.lock().time } }
+        // A load without epochs cannot add tags, so it does not need the lock.
+        let time = if epochs.is_empty() { 0 } else { self.0.lock().time };
+        BeforeLoad { epochs: epochs.to_vec(), time }
     }
 
     /// Whether no tag was invalidated during the load. Their `markers` and then the `epochs` were read after
@@ -70,9 +75,13 @@ impl LateMarkers {
         if seen.markers.len() + tags.len() > REMEMBERED {
             seen.markers.clear();
         }
+        // The loop goes on after a tag without a proof, because the next load needs all markers remembered.
         let mut hold = true;
         for (tag, marker) in all() {
-            let since = marker.map_or(u64::MAX, |marker| seen.since_when(tag, marker));
+            let since = match marker {
+                Some(marker) => seen.since_when(tag, marker),
+                None => u64::MAX,
+            };
             let is_older =
                 since <= before.time || (planted(PlantedBug::MarkerSeenDuringLoad) && since < seen.time);
             hold &= is_older || before.has_epoch_of(tag, marker, epochs);
@@ -84,12 +93,13 @@ impl LateMarkers {
 impl Seen {
     /// Remembers a marker, and returns when it was first seen.
     fn since_when(&mut self, tag: &str, marker: Marker) -> u64 {
-        let new = (*marker.as_bytes(), self.time);
-        let known = self.markers.entry(SeenMarkers::hash(tag)).or_insert(new);
-        if known.0 != new.0 {
-            *known = new;
+        let bytes = *marker.as_bytes();
+        let (known, since) = self.markers.entry(SeenMarkers::hash(tag)).or_insert((bytes, self.time));
+        if *known != bytes {
+            *known = bytes;
+            *since = self.time;
         }
-        known.1
+        *since
     }
 }
 

@@ -33,7 +33,7 @@ pub(crate) struct TierLookup<'a> {
     pub(crate) needs_markers: bool,
     /// The caller wants a new value, whatever the tier has.
     pub(crate) reloads: bool,
-    /// Its value outdates all others of the key, see `overwrite.rs`.
+    /// The new value outdates all others of the key, see `overwrite.rs`.
     pub(crate) overwrites: bool,
     /// The caller has a copy, and wants a newer value.
     pub(crate) outdated: Option<Outdated>,
@@ -49,12 +49,13 @@ pub(crate) struct TierLookup<'a> {
 /// What the name of a value holds for a caller.
 enum Present {
     Value(FoundInTier),
-    /// The valid value that the caller has too. It stays in use until a new one replaces it.
+    /// A valid value that is no newer than the copy of the caller. Others use it until a new one replaces it.
     SameValue,
     /// The claim of a living process.
     Claim,
     /// A value that another body of the function has made, with the id of that body.
     OtherBody(u64),
+    /// No record, an invalid one, a dead claim, or any record if the caller wants a new value.
     NothingOfUse,
 }
 
@@ -98,6 +99,7 @@ pub(crate) async fn before_write(
         on_two_bodies: &|| (),
         wait_limit: &|| Duration::ZERO,
     };
+    // The write brings its own value, so the closure refuses each stored one.
     match second_tier(engine)?.try_look(engine, lookup, &mut |_| None).await? {
         TierAnswer::Load(write) => Some(write),
         TierAnswer::Found(_) => None,
@@ -114,19 +116,24 @@ impl SecondTier {
         takes: Takes<'_>,
     ) -> TierAnswer {
         let answer = self.try_look(engine, lookup, takes).await;
+        // The standby lasts only while the cache finds all its values in the tier.
         if !matches!(answer, Some(TierAnswer::Found(_))) {
             engine.config().standby.end();
         }
         answer.unwrap_or_else(|| TierAnswer::Load(RemoteWrite::default()))
     }
 
-    /// `None` if the tier cannot be used.
+    /// Does the work of [`look`](Self::look). `None` if the tier cannot be used.
+    ///
+    /// Each round of the loop reads the record of the key and its markers. Another round follows after a wait
+    /// for another process, and when another process was faster with its claim.
     async fn try_look(
         self: &Arc<Self>,
         engine: &Engine,
         mut lookup: TierLookup<'_>,
         takes: Takes<'_>,
     ) -> Option<TierAnswer> {
+        // An overwrite begins before its markers are read, so that it counts each later invalidation.
         let overwrite = if lookup.overwrites { Overwrite::begin(self, lookup.key) } else { Vec::new() };
         if !self.is_up_to_date(engine).await {
             return None;
@@ -140,19 +147,25 @@ impl SecondTier {
         let is_first_use = name.is_some() && !lookup.overwrites && self.must_refresh(lookup.key);
         lookup.reloads |= is_first_use;
         let markers = self.names.of_entry(lookup.key, lookup.tags.iter().copied());
-        let (mut wait, mut claims) = (Wait::new(lookup.wait_limit), Vec::new());
-        let (mut attempts, mut has_turn, mut replaced_body) = (0, false, 0);
+        let mut wait = Wait::new(lookup.wait_limit);
+        let mut claims = Vec::new();
+        let mut attempts = 0;
+        let mut has_waited_for_turn = false;
+        let mut replaced_body = 0;
         loop {
             let read_at = engine.now();
+            // An overwrite needs only the markers now. It reads the record just before it replaces it.
             let wanted_value = if lookup.overwrites { None } else { name.as_deref() };
             let read = self.read(wanted_value, &markers).await.ok()?;
             let replaces = Token::of_present(read.value.as_ref());
-            let first_use = is_first_use.then(|| self.first_use(lookup.key, &read));
+            let first_use = if is_first_use { Some(self.first_use(lookup.key, &read)) } else { None };
             let mut present = self.examine((&read, read_at), &markers, lookup).await;
-            if name.is_some() && attempts == 0 && matches!(present, Present::NothingOfUse) {
-                present = self.examine_moved(engine, &markers, lookup).await.map_or(present, Present::Value);
+            let may_have_moved = name.is_some() && attempts == 0 && matches!(present, Present::NothingOfUse);
+            if may_have_moved && let Some(found) = self.examine_moved(engine, &markers, lookup).await {
+                present = Present::Value(found);
             }
-            // Without a claim of its own, the first load that returns replaces what is there.
+            // A claim takes the place of the record, and makes other processes wait. Without a claim, the
+            // first load that returns replaces the record.
             let needs_claim = match present {
                 Present::Value(found) => {
                     if let Some(found) = self.accept(found, takes).await {
@@ -161,31 +174,44 @@ impl SecondTier {
                     }
                     true
                 }
-                Present::SameValue if !has_turn => {
+                Present::SameValue if has_waited_for_turn => false,
+                Present::SameValue => {
+                    // Others still use this value, so the claim is put beside it. The record is read again,
+                    // because the last holder of that claim may have renewed it.
                     claims.extend(self.claim_beside(name.as_ref()?, &mut wait, lookup.is_alone).await);
-                    has_turn = true;
+                    has_waited_for_turn = true;
                     continue;
                 }
-                Present::Claim if self.pause_for(&replaces, &mut wait).await => continue,
-                Present::SameValue | Present::Claim => false,
+                Present::Claim => {
+                    let has_paused = self.pause_for(&replaces, &mut wait).await;
+                    if has_paused {
+                        continue;
+                    }
+                    // The caller has waited enough, and loads beside the other process.
+                    false
+                }
                 Present::OtherBody(id) => {
                     replaced_body = id;
                     true
                 }
+                // A reload has not checked the record, which may be a valid value that others still use.
                 Present::NothingOfUse => !lookup.reloads,
             };
             attempts += 1;
             let claim_at = if needs_claim && attempts <= CLAIM_ATTEMPTS { name.as_deref() } else { None };
             let read = self.complete(read, &markers, lookup).await?;
+            // With a missing marker the value cannot be stored, so nobody should wait for its load.
             if let Some(name) = claim_at
                 && !read.markers.contains(&None)
             {
                 let claim = Claim::new(&read.markers[..markers.len()]);
                 let Some(held) = self.claim((name, &replaces), claim, lookup.is_alone).await.ok()? else {
+                    // Another process has replaced the record first.
                     continue;
                 };
                 claims.push(held);
             }
+            // If the claim has taken the place of the record, the loaded value replaces the claim.
             let own_claim = if claim_at.is_some() { claims.last() } else { None };
             let replaces = own_claim.and_then(HeldClaim::token).unwrap_or(&replaces);
             Counts::increment(&self.counts.misses);
@@ -195,6 +221,7 @@ impl SecondTier {
         }
     }
 
+    /// Decides what the record in `read` is worth to the caller.
     async fn examine(
         &self,
         (read, read_at): (&TierRead, Tick),
@@ -206,19 +233,22 @@ impl SecondTier {
             None => self.record_unreadable(),
             Some(_) if lookup.reloads => {}
             Some(Record::Value(value)) => {
-                if let Some((id, has_replaced_ours)) =
-                    value.history.as_ref().and_then(|all| lookup.reader.other_body(all))
+                if let Some(history) = &value.history
+                    && let Some(other) = lookup.reader.other_body(history)
                 {
-                    has_replaced_ours.then(lookup.on_two_bodies);
-                    return Present::OtherBody(id);
+                    if other.has_replaced_own {
+                        (lookup.on_two_bodies)();
+                    }
+                    return Present::OtherBody(other.id);
                 }
                 if let Some(found) = self.valid(value, lookup.reader, (read, read_at), markers).await {
                     let is_new = lookup.outdated.is_none_or(|own| own.is_renewed_by(&found));
                     return if is_new { Present::Value(found) } else { Present::SameValue };
                 }
             }
-            // A load that began before the latest invalidation is of no use to this caller.
             Some(Record::Claim(claim)) => {
+                // A claim with other markers is from before the latest invalidation. Its value will be
+                // invalid, so waiting for it is of no use.
                 if claim.has(&read.markers) && self.is_alive(claim, *remaining).await {
                     return Present::Claim;
                 }
@@ -227,6 +257,7 @@ impl SecondTier {
         Present::NothingOfUse
     }
 
+    /// A value of use to the caller that was stored when its type was in another module, see `moved.rs`.
     async fn examine_moved(
         &self,
         engine: &Engine,
@@ -238,10 +269,11 @@ impl SecondTier {
         }
         let of_type = (lookup.fingerprint?, lookup.type_name);
         let found = self.find_moved(engine, of_type, lookup.reader, markers).await?;
-        lookup.outdated.is_none_or(|own| own.is_renewed_by(&found)).then_some(found)
+        let is_new = lookup.outdated.is_none_or(|own| own.is_renewed_by(&found));
+        if is_new { Some(found) } else { None }
     }
 
-    /// As [`Wait::pause`], and counts the wait.
+    /// Pauses as [`Wait::pause`] does. The first pause of a caller is counted as a wait.
     async fn pause_for(&self, claim: &Token, wait: &mut Wait<'_>) -> bool {
         let is_first = wait.so_far(self).is_zero();
         let has_paused = wait.pause(self, claim).await;
@@ -253,8 +285,10 @@ impl SecondTier {
 
     /// The markers before a load, with missing ones created. The epochs follow, if the value may add tags.
     async fn complete(&self, read: TierRead, markers: &[String], lookup: TierLookup<'_>) -> Option<TierRead> {
-        // The disk also records which names are in use, so that it can tell those of one slot apart.
-        if !self.config.tier.is_local() && !lookup.may_add_tags && !read.markers.contains(&None) {
+        // A local tier always gets `create`, even if no marker is missing. The disk records there which names
+        // are in use, so that it can tell those of one slot apart.
+        let needs_create = self.config.tier.is_local() || lookup.may_add_tags || read.markers.contains(&None);
+        if !needs_create {
             return Some(read);
         }
         let mut names = markers.to_vec();
@@ -264,6 +298,8 @@ impl SecondTier {
         self.create(&names).await.ok()
     }
 
+    /// Says what the load may do with its value. `read` has the markers that are named in `markers`, and then
+    /// the epochs if the value may add tags.
     fn begin_load(
         self: &Arc<Self>,
         Place { name, replaces, claims, replaced_body, overwrite, first_use }: Place,
@@ -321,8 +357,8 @@ impl SecondTier {
         if !engine.may_answer() || !self.is_up_to_date(engine).await || self.must_refresh(key) {
             return None;
         }
-        let (reader, markers) =
-            (Reader { key, ..Reader::default() }, self.names.of_entry(key, std::iter::empty()));
+        let reader = Reader { key, ..Reader::default() };
+        let markers = self.names.of_entry(key, std::iter::empty());
         let mut found = self.read_valid(engine, of_type.0, reader, &markers).await;
         if found.is_none() {
             found = self.find_moved(engine, of_type, reader, &markers).await;

@@ -14,6 +14,7 @@
 //! | `siblings.rs` | keeps the values of caches apart that differ only by their names in a runtime |
 //! | `claims.rs` | one process does a piece of work, and the others wait while it lives |
 //! | `store.rs` | stores a loaded value, if nothing happened to its key meanwhile |
+//! | `store_steps.rs` | the calls of the tier that this takes |
 //! | `late_tags.rs` | proves that the tags of a value were not invalidated during its load |
 //! | `absences.rs` | the marker of a `None` or an empty list of entities |
 //! | `overwrite.rs` | `refresh` and `#[cache_put]` outdate all other values of their key |
@@ -54,6 +55,7 @@ mod record_of;
 mod refresh_all;
 mod siblings;
 mod store;
+mod store_steps;
 mod types;
 mod unread;
 
@@ -64,7 +66,6 @@ use std::time::Duration;
 
 use tokio::runtime::Handle;
 
-use super::bus_worker::Link;
 use super::unsent::Unsent;
 use super::{Sharing, link};
 use crate::base::error::{CacheResult, Error, ErrorKind};
@@ -130,7 +131,7 @@ impl TierConfig {
 pub(crate) struct SecondTier {
     config: TierConfig,
     names: Names,
-    /// The id of its engine.
+    /// The id of the engine of the cache.
     cache: u64,
     role: std::sync::OnceLock<siblings::Role>,
     /// The list of types, as the first miss has read it.
@@ -144,7 +145,7 @@ pub(crate) struct SecondTier {
     /// The number of [`TierPause`]s.
     pauses: AtomicU64,
     near: NearCopies,
-    /// The runtime of the thread that sends invalidations. It also stores loaded values.
+    /// The tokio runtime of the thread that sends invalidations and stores loaded values.
     worker: Handle,
     unsent: Arc<Unsent>,
     overwrites: overwrite::Overwrites,
@@ -152,6 +153,7 @@ pub(crate) struct SecondTier {
     codec: u8,
     absences: absences::Absences,
     late_markers: late_tags::LateMarkers,
+    /// The markers that must change in one step before the next invalidation, see `large_writes.rs`.
     large_writes: PlainMutex<Vec<String>>,
     listed_types: PlainMutex<types::Listed>,
     refreshed: PlainMutex<refresh_all::Refreshed>,
@@ -167,38 +169,47 @@ impl fmt::Debug for SecondTier {
 /// The second tier, if the cache has one and is not switched off.
 #[inline]
 pub(crate) fn second_tier(engine: &Engine) -> Option<&Arc<SecondTier>> {
-    engine.uses_second_tier().then(|| Sharing::of(engine)?.tier.get())?
+    if engine.uses_second_tier() { connected_tier(engine) } else { None }
+}
+
+/// The second tier, even if the cache is switched off.
+#[inline]
+fn connected_tier(engine: &Engine) -> Option<&Arc<SecondTier>> {
+    Sharing::of(engine)?.tier.get()
 }
 
 pub(crate) fn tier_status(engine: &Engine) -> Option<TierStatus> {
-    let (tier, link) = (Sharing::of(engine)?.tier.get()?, link(engine)?);
+    let tier = connected_tier(engine)?;
+    let link = link(engine)?;
     let waiting = link.waiting();
-    let (is_open, openings) = {
-        let breaker = tier.breaker.lock();
-        (breaker.is_open(), breaker.openings())
-    };
+    let breaker = tier.breaker.lock();
+    let is_open = breaker.is_open();
+    let openings = breaker.openings();
+    drop(breaker);
     let is_paused = tier.is_paused();
     let available = !is_open && !is_paused && link.failure().is_none();
     let last_error = tier.last_error.lock().as_ref().map(with_causes);
     let mut status = tier.counts.status(&*tier.config.tier, available, waiting, last_error, openings);
-    status.limitations.extend(is_paused.then(|| PAUSED.to_owned()));
+    if is_paused {
+        status.limitations.push(PAUSED.to_owned());
+    }
     Some(status)
 }
 
 /// The tier as the builder or a setting has given it.
 #[cfg(feature = "disk")]
 pub(crate) fn tier_of(engine: &Engine) -> Option<&dyn Tier> {
-    Some(&*Sharing::of(engine)?.tier.get()?.config.tier)
+    Some(&*connected_tier(engine)?.config.tier)
 }
 
 pub(crate) fn tier_problems(engine: &Engine) -> Vec<Problem> {
-    let tier = Sharing::of(engine).and_then(|sharing| sharing.tier.get());
-    tier.map(|tier| tier.config.tier.problems()).unwrap_or_default()
+    let Some(tier) = connected_tier(engine) else { return Vec::new() };
+    tier.config.tier.problems()
 }
 
 /// What the tier cannot do, and its last error unless its problems say more.
 pub(crate) fn tier_limitations(engine: &Engine) -> Vec<String> {
-    let Some(tier) = Sharing::of(engine).and_then(|sharing| sharing.tier.get()) else { return Vec::new() };
+    let Some(tier) = connected_tier(engine) else { return Vec::new() };
     let mut all = Vec::new();
     if tier.config.tier.problems().is_empty() {
         all.extend(tier.last_error.lock().as_ref().map(with_causes));
@@ -209,7 +220,8 @@ pub(crate) fn tier_limitations(engine: &Engine) -> Vec<String> {
 
 /// An error and its causes in one line.
 fn with_causes(error: &Error) -> String {
-    let (mut text, mut cause) = (error.to_string(), error.source());
+    let mut text = error.to_string();
+    let mut cause = error.source();
     while let Some(inner) = cause {
         text = format!("{text}: {inner}");
         cause = inner.source();
@@ -218,6 +230,7 @@ fn with_causes(error: &Error) -> String {
 }
 
 impl SecondTier {
+    /// The runtime for background tasks. Ends the standby, because until then no thread would run them.
     fn worker(&self) -> &Handle {
         self.near.end_standby();
         &self.worker
@@ -230,31 +243,45 @@ impl SecondTier {
         if planted(PlantedBug::TierReadBeforeInvalidation) {
             return true;
         }
-        // In this order: an invalidation enters the queue before it leaves the count of the unqueued ones.
-        let up_to_date = !self.is_paused()
-            && self.all_are_queued().await
-            && match link(engine).filter(|link| link.has_unpublished()).and_then(Link::last_ticket) {
-                None => true,
-                Some(ticket) => {
-                    first_of(ticket, system_sleep(self.config.timeout)).await.is_some_and(|sent| sent.is_ok())
-                }
-            };
+        // An invalidation enters the queue before it leaves the count of the unqueued ones. So the count is
+        // checked first: in the other order, one that moves between the two checks would be missed.
+        let up_to_date = !self.is_paused() && self.all_are_queued().await && self.queue_is_sent(engine).await;
         if !up_to_date {
             Counts::increment(&self.counts.skipped);
         }
         up_to_date
     }
 
-    /// A run that outlasts its first lease needs it renewed, and the audit needs the sweeper.
+    /// Waits until the tier has accepted the invalidations that are in the queue now. Returns `false` after a
+    /// failure, or at the timeout of the tier.
+    async fn queue_is_sent(&self, engine: &Engine) -> bool {
+        let Some(link) = link(engine) else { return true };
+        if !link.has_unpublished() {
+            return true;
+        }
+        // The queue may have become empty since the check above.
+        let Some(ticket) = link.last_ticket() else { return true };
+        let sent = first_of(ticket, system_sleep(self.config.timeout)).await;
+        matches!(sent, Some(Ok(())))
+    }
+
+    /// Starts the threads of a cache that has only read so far, if it needs them after all. A process that
+    /// outlasts its first lease needs a thread to renew the lease, and the audit needs the sweeper.
     fn end_long_standby(&self, engine: &Engine) {
-        let (standby, clock) = (&engine.config().standby, &engine.config().clock);
-        if standby.is_on() && (clock.now() >= self.config.near_lease || engine.checker().is_some()) {
+        let standby = &engine.config().standby;
+        if !standby.is_on() {
+            return;
+        }
+        let has_outlasted_lease = engine.config().clock.now() >= self.config.near_lease;
+        if has_outlasted_lease || engine.checker().is_some() {
             standby.end();
         }
     }
 
-    /// Waits a moment for the invalidations that other threads are applying. Without the tier, a value would
-    /// be loaded again, and not be stored.
+    /// Whether each invalidation that has begun in memory has reached the queue.
+    ///
+    /// With a local tier, waits a moment for those that other threads are applying. Otherwise the caller
+    /// would go on without the tier, so its value would be loaded again and not be stored.
     async fn all_are_queued(&self) -> bool {
         let mut pause = FIRST_PAUSE;
         while self.copies.unqueued.load(Ordering::Acquire) > 0 {
@@ -290,7 +317,8 @@ impl SecondTier {
         self.observe(begin, call).await
     }
 
-    /// As [`call`](Self::call), whatever the circuit breaker says.
+    /// Calls the tier even if the circuit breaker is open, and cancels the call at the timeout. The breaker
+    /// and the counters learn the result.
     async fn observe<T>(&self, begin: Tick, call: impl Future<Output = CacheResult<T>>) -> CacheResult<T> {
         let timeout = self.config.timeout;
         let answer = first_of(call, system_sleep(timeout)).await;

@@ -28,6 +28,7 @@ impl SecondTier {
         let others: Vec<_> = all.filter(|other| *other != fingerprint).take(MOST_PATHS).collect();
         for other in others {
             if let Some(mut found) = self.read_valid(engine, other, reader, markers).await {
+                // The reader decodes only a value with the fingerprint of its own type.
                 found.payload = Envelope { fingerprint, ..Envelope::open(&found.payload).ok()? }.sealed();
                 return Some(found);
             }
@@ -36,18 +37,24 @@ impl SecondTier {
     }
 
     /// Removes the values of the key that a miss would try after the one with the name `own`.
-    pub(super) async fn remove_moved(&self, family: u64, key: &str, own: &str) -> Option<()> {
-        let all = self.first_types().await?.of_family(family);
+    /// Stops at the first call of the tier that fails.
+    pub(super) async fn remove_moved(&self, family: u64, key: &str, own: &str) {
+        let Some(types) = self.first_types().await else { return };
+        let all = types.of_family(family);
         let names = all.filter_map(|other| self.name_of_value(other, self.codec, key));
         let others: Vec<_> = names.filter(|name| name != own).take(MOST_PATHS).collect();
         for name in others {
-            if let Some((stored, _)) = self.call(self.config.tier.read(Some(&name), &[])).await.ok()?.value {
-                self.replace(&name, &Token::of(&stored), None).await.ok()?;
+            let Ok(read) = self.call(self.config.tier.read(Some(&name), &[])).await else { return };
+            let Some((stored, _)) = read.value else { continue };
+            let removed = self.replace(&name, &Token::of(&stored), None).await;
+            if removed.is_err() {
+                return;
             }
         }
-        Some(())
     }
 
+    /// The list of types as this process has first read it, so that later misses need no read for it. `None`
+    /// if the tier does not answer.
     async fn first_types(&self) -> Option<&Types> {
         if self.first_types.get().is_none() {
             let _ = self.first_types.set(self.read_types().await?);

@@ -27,6 +27,7 @@ pub(super) struct Overwrites(PlainMutex<HashMap<String, OfKey>>);
 
 #[derive(Debug, Default)]
 struct OfKey {
+    /// The number of [`Overwrite`]s of this marker. The last one removes the state.
     open: usize,
     /// The invalidations of the key in this process. The queue may merge them into one change of the marker.
     invalidations: usize,
@@ -38,6 +39,26 @@ struct OfKey {
     is_in_write: bool,
 }
 
+/// What [`SecondTier::change_key_from`] has found.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum KeyChange {
+    /// All markers of the key are changed, and no other write had changed them before.
+    Alone,
+    /// All markers of the key are changed, but another write may have come first.
+    Overlapped,
+    /// A marker may be unchanged.
+    Failed,
+}
+
+/// The markers of one invalidation that overwrites wait for.
+struct Expected {
+    /// Their names, each with the marker of step 1.
+    markers: Vec<(String, Marker)>,
+    /// One of the overwrites is a part of a write with other targets.
+    is_in_write: bool,
+}
+
+/// Follows the changes of one marker from step 1 until it is dropped.
 #[derive(Debug)]
 pub(super) struct Overwrite {
     tier: Arc<SecondTier>,
@@ -55,21 +76,29 @@ impl Overwrite {
         Self { tier: Arc::clone(tier), marker }
     }
 
+    /// Records that step 2 invalidates other targets too.
     pub(super) fn join_write(&self) {
         self.with(|state| state.is_in_write = true);
     }
 
-    /// Call it just before step 2.
+    /// Asks step 2 to compare the marker with `before` when it changes it. Call it just before that step.
     pub(super) fn expect(&self, before: Marker) {
-        self.with(|state| state.expected = (state.invalidations == 0).then_some(before));
+        self.with(|state| {
+            // If this process has invalidated the marker since step 1, a write has overlapped already.
+            state.expected = if state.invalidations == 0 { Some(before) } else { None };
+        });
     }
 
     /// After step 2: the marker that has replaced `before`, if no other write has overlapped.
     pub(super) fn new_marker(&self, before: Marker) -> Option<Marker> {
-        let (replaced, new) = self.with(|state| state.change.filter(|_| state.invalidations == 1))?;
-        (replaced == before).then_some(new)
+        // The one invalidation is step 2 itself. The queue may have merged a second one into the same change,
+        // so the comparison in the tier would not show it.
+        let (replaced, new) =
+            self.with(|state| if state.invalidations == 1 { state.change } else { None })?;
+        if replaced == before { Some(new) } else { None }
     }
 
+    /// Runs `work` on the state of the marker, under the lock.
     fn with<R>(&self, work: impl FnOnce(&mut OfKey) -> R) -> R {
         work(
             self.tier.overwrites.0.lock().get_mut(&self.marker).expect("it stays while an overwrite is open"),
@@ -80,63 +109,71 @@ impl Overwrite {
 impl Drop for Overwrite {
     fn drop(&mut self) {
         let mut all = self.tier.overwrites.0.lock();
-        if all.get_mut(&self.marker).is_some_and(|state| {
-            state.open -= 1;
-            state.open == 0
-        }) {
+        let Some(state) = all.get_mut(&self.marker) else { return };
+        state.open -= 1;
+        if state.open == 0 {
             all.remove(&self.marker);
         }
     }
 }
 
 impl SecondTier {
-    /// Call it before an invalidation of this process goes to the tier.
+    /// Tells the open overwrites of an invalidation in this process. Call it before that goes to the tier.
     pub(super) fn count_for_overwrites(&self, what: &CacheInvalidation) {
         let mut all = self.overwrites.0.lock();
-        if !all.is_empty() {
-            for marker in self.names.of_invalidation(what) {
-                all.entry(marker).and_modify(|state| state.invalidations += 1);
-            }
+        // Usually no overwrite is open, and then the names need not be built.
+        if all.is_empty() {
+            return;
+        }
+        for marker in self.names.of_invalidation(what) {
+            all.entry(marker).and_modify(|state| state.invalidations += 1);
         }
     }
 
-    /// Changes the markers of a key, and updates them in `seen`. Returns whether no other write had changed
-    /// them, or `None` if one may be unchanged.
-    pub(super) async fn change_key_from(&self, key: &str, seen: &mut [(String, Marker)]) -> Option<bool> {
-        let mut is_alone = true;
+    /// Changes the markers of a key. Each one that was still as in `seen` gets its new value there.
+    pub(super) async fn change_key_from(&self, key: &str, seen: &mut [(String, Marker)]) -> KeyChange {
+        let mut change = KeyChange::Alone;
         for own in self.names.of_key(key) {
-            let (_, marker) = seen.iter_mut().find(|(name, _)| *name == own)?;
-            match self
-                .call(self.config.tier.change_from(&own, *marker, self.config.marker_ttl()))
-                .await
-                .ok()?
-            {
-                Some(new) => *marker = new,
-                None => is_alone = false,
+            let Some((_, marker)) = seen.iter_mut().find(|(name, _)| *name == own) else {
+                return KeyChange::Failed;
+            };
+            match self.call(self.config.tier.change_from(&own, *marker, self.config.marker_ttl())).await {
+                Ok(Some(new)) => *marker = new,
+                Ok(None) => change = KeyChange::Overlapped,
+                Err(_) => return KeyChange::Failed,
             }
         }
-        Some(is_alone)
+        change
     }
 
-    /// Removes the markers whose next change must compare them.
+    /// Removes the markers from the list that step 2 is going to compare. A change before that step would
+    /// look like an overlapping write.
     pub(super) fn leave_to_overwrites(&self, markers: &mut Vec<String>) {
         let all = self.overwrites.0.lock();
         markers.retain(|marker| all.get(marker).is_none_or(|state| state.expected.is_none()));
     }
 
-    /// Changes markers in their order, except that those of overwrites are compared in a later step.
+    /// Moves the markers that step 2 must compare out of `markers`. Each is compared only once: if that
+    /// attempt fails, the next one just changes the marker.
+    fn take_expected(&self, markers: &mut Vec<String>) -> Expected {
+        let mut expected = Expected { markers: Vec::new(), is_in_write: false };
+        let mut all = self.overwrites.0.lock();
+        markers.retain(|marker| {
+            let Some(state) = all.get_mut(marker) else { return true };
+            let Some(before) = state.expected.take() else { return true };
+            expected.markers.push((marker.clone(), before));
+            expected.is_in_write |= state.is_in_write;
+            false
+        });
+        expected
+    }
+
+    /// Changes markers in their order, in one round trip unless overwrites wait for some of them.
+    ///
+    /// The markers of overwrites are compared in a second round trip. Their epochs are compared in the first,
+    /// because an epoch must change before the marker of its tag.
     pub(super) async fn change_markers(&self, mut markers: Vec<String>, ttl: Duration) -> CacheResult<()> {
-        let (mut compared, mut is_one_write) = (Vec::new(), false);
-        {
-            let mut all = self.overwrites.0.lock();
-            markers.retain(|marker| {
-                let Some(state) = all.get_mut(marker) else { return true };
-                let Some(expected) = state.expected.take() else { return true };
-                compared.push((marker.clone(), expected));
-                is_one_write |= state.is_in_write;
-                false
-            });
-        }
+        let Expected { markers: compared, is_in_write } = self.take_expected(&mut markers);
         let (epochs, compared): (Vec<_>, Vec<_>) =
             compared.into_iter().partition(|(marker, _)| self.names.is_epoch(marker));
         // A step without markers is left out, because its success would close the circuit breaker.
@@ -147,9 +184,10 @@ impl SecondTier {
         if !compared.is_empty() {
             self.step(self.compare_and_change(compared, ttl)).await?;
         }
-        // Between the steps, another process may have rebuilt a total from a row that had not had its turn.
-        // And the marker of a tag must change after its epoch.
-        if is_one_write {
+        // The other targets of the write are changed once more, for two reasons. Between the two steps,
+        // another process may have rebuilt a total from a row whose marker was still the old one. And the
+        // first step may have changed the marker of a tag before its compared epoch.
+        if is_in_write {
             markers.retain(|marker| !self.names.is_epoch(marker));
             if !markers.is_empty() {
                 self.step(self.change_unseen(&markers, ttl)).await?;
@@ -164,23 +202,29 @@ impl SecondTier {
         self.observe(Tick::of(&self.clock), change).await
     }
 
+    /// Changes markers without comparing them. An empty list costs no call.
     async fn change_unseen(&self, markers: &[String], ttl: Duration) -> CacheResult<()> {
         if markers.is_empty() { Ok(()) } else { self.config.tier.change(markers, ttl).await }
     }
 
+    /// Runs [`change_for_overwrite`](Self::change_for_overwrite) for all these markers at the same time.
     async fn compare_and_change(&self, compared: Vec<(String, Marker)>, ttl: Duration) -> CacheResult<()> {
-        let change = async |(marker, expected): (String, Marker)| {
-            let mut changed_to = self.config.tier.change_from(&marker, expected, ttl).await?;
-            if planted(PlantedBug::OverwriteIgnoresOthers) {
-                changed_to = self.config.tier.read(None, std::slice::from_ref(&marker)).await?.markers[0];
-            }
-            self.overwrites
-                .0
-                .lock()
-                .entry(marker)
-                .and_modify(|state| state.change = Some(expected).zip(changed_to));
-            Ok(())
-        };
-        try_join_all(compared.into_iter().map(change)).await.map(drop)
+        try_join_all(compared.into_iter().map(|one| self.change_for_overwrite(one, ttl))).await?;
+        Ok(())
+    }
+
+    /// Changes a marker. If it was still the expected one, its overwrite learns the new marker for step 3.
+    async fn change_for_overwrite(
+        &self,
+        (marker, expected): (String, Marker),
+        ttl: Duration,
+    ) -> CacheResult<()> {
+        let mut changed_to = self.config.tier.change_from(&marker, expected, ttl).await?;
+        if planted(PlantedBug::OverwriteIgnoresOthers) {
+            changed_to = self.config.tier.read(None, std::slice::from_ref(&marker)).await?.markers[0];
+        }
+        let change = changed_to.map(|new| (expected, new));
+        self.overwrites.0.lock().entry(marker).and_modify(|state| state.change = change);
+        Ok(())
     }
 }

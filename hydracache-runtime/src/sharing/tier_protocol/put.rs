@@ -35,8 +35,10 @@ pub(crate) fn put_in_tier(
         entry,
     };
     if tier.config.tier.is_local() {
-        // The marker is changed already, and `invalidated` waits only for the sync.
-        if !link(engine).is_some_and(Link::has_unpublished) {
+        // A local tier changes the marker at once, and `invalidated` waits only for the sync. An invalidation
+        // is in the queue only if it has failed. It may be the one of this key, so the value is not stored.
+        let has_failed_invalidation = link(engine).is_some_and(Link::has_unpublished);
+        if !has_failed_invalidation {
             Arc::clone(&tier).dispatch(async move { drop(tier.put(put, &resolver).await) });
         }
         return invalidated;
@@ -67,14 +69,17 @@ struct Put {
 }
 
 impl SecondTier {
+    /// Stores the value under the present markers of its key and tags, in the place of any other record.
     async fn put(&self, put: Put, done: &Resolver) -> CacheResult<()> {
         let Put { key, entry, kept, encoder } = put;
         self.count_as_refreshed(key.as_str());
         let names = self.names.of_entry(key.as_str(), entry.tags.names());
         let created = self.create(&names).await?;
-        // In this order: an invalidation in this process comes to the memory first and then changes the
-        // markers.
-        if !encoder.engine.upgrade().is_some_and(|engine| holds(&engine, key.as_ref(), &entry)) {
+        // The memory is checked after the markers were read, because an invalidation in this process reaches
+        // the memory first and the markers second. Otherwise an invalidated value could get the new markers.
+        let is_still_valid =
+            encoder.engine.upgrade().is_some_and(|engine| holds(&engine, key.as_ref(), &entry));
+        if !is_still_valid {
             done.published();
             return Ok(());
         }
@@ -82,6 +87,8 @@ impl SecondTier {
             created.lease.map(|lease| lease.end()),
             SeenMarkers::of_read(&names, &created.markers),
         );
+        // Each later invalidation changes the markers that were read, so the caller need not wait for the
+        // rest.
         done.published();
         let Some(markers) = created.markers.into_iter().collect::<Option<Vec<_>>>() else { return Ok(()) };
         if self.stays_here(key.as_str()) {

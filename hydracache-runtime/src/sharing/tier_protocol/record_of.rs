@@ -6,7 +6,7 @@ use std::time::Duration;
 use bytes::Bytes;
 
 use super::SecondTier;
-use crate::base::error::{Error, ErrorKind};
+use crate::base::error::ErrorKind;
 use crate::base::sync::Arc;
 use crate::base::time::clock::{Tick, nanos};
 use crate::engine::Engine;
@@ -36,6 +36,7 @@ impl Kept {
         markers: &[(String, Marker)],
         payload: &[u8],
     ) -> Option<(Bytes, Duration)> {
+        // The key of an inner `memory_only` function may have secrets, so the tier can give it another name.
         let conceal = |(name, marker): &(String, Marker)| {
             tier.config.tier.concealed(name, *marker).unwrap_or_else(|| (name.clone(), *marker))
         };
@@ -44,7 +45,11 @@ impl Kept {
             note::add(payload, &self.note).as_deref().unwrap_or(payload),
             tier.config.compress_from,
         );
-        Some((record, self.ttl.checked_sub(Tick::of(&tier.clock).since(self.since))?))
+        // Readers compute the age of the value from the time that it has left. With the whole `ttl`, the
+        // value would look younger by the time that this write has waited.
+        let waited = Tick::of(&tier.clock).since(self.since);
+        let ttl = self.ttl.checked_sub(waited)?;
+        Some((record, ttl))
     }
 }
 
@@ -61,25 +66,30 @@ impl Encoder {
         Self { codec, engine: Arc::downgrade(engine), function }
     }
 
+    /// The bytes of the value. `None` if it cannot be encoded.
     pub(super) fn encode(&self, entry: &Entry) -> Option<Bytes> {
-        let report = |error: &Error| {
-            // A memory-only value is deliberately not encoded.
-            if error.kind() == ErrorKind::Encode
-                && let Some(engine) = self.engine.upgrade()
-            {
-                let namespace = entry.tags.namespace_name();
-                engine.report_problem(self.function.as_ref(), namespace, ProblemKind::NotShared, error);
-            }
+        let error = match entry.encode_once(&*self.codec) {
+            Ok(payload) => return Some(payload),
+            Err(error) => error,
         };
-        entry.encode_once(&*self.codec).inspect_err(report).ok()
+        // A memory-only value fails with another kind of error. That is deliberate, and so no problem.
+        if error.kind() == ErrorKind::Encode
+            && let Some(engine) = self.engine.upgrade()
+        {
+            let namespace = entry.tags.namespace_name();
+            engine.report_problem(self.function.as_ref(), namespace, ProblemKind::NotShared, &error);
+        }
+        None
     }
 }
 
 impl SecondTier {
-    /// How long the tier keeps the value of an entry, for calls with this stale window.
+    /// Computes how long the tier keeps the value of an entry, for calls with this stale window. The result
+    /// also has what the record says about the making of the value.
     pub(super) fn keep(&self, entry: &Entry, now: Tick, stale_window: u64, replaced_body: u64) -> Kept {
         let ttl = entry.end(stale_window).since(now).min(self.config.max_ttl);
         let names = entry.dependencies().and_then(|all| all.exact_names().ok()).unwrap_or_default();
+        // A value that inherits its `ttl` expires together with what its loader has read.
         let inherits_ttl = entry.dependencies().is_some_and(|all| all.end(true) == entry.fresh_until());
         let history = History {
             fresh_for: entry.end(0).nanos_since(entry.created),

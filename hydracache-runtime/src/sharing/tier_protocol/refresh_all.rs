@@ -10,6 +10,8 @@ use foldhash::HashSet;
 use xxhash_rust::xxh3::xxh3_128;
 
 use super::SecondTier;
+use super::overwrite::KeyChange;
+use super::store_steps::EncodedValue;
 use crate::entry::encoding::note;
 use crate::lease::Marker;
 use crate::sharing::tier_storage::{Record, TierRead};
@@ -17,6 +19,7 @@ use crate::sharing::tier_storage::{Record, TierRead};
 /// The hashes of the keys that were loaded or written.
 pub(super) type Refreshed = HashSet<u128>;
 
+/// What the tier had for a key when its first load in this process began.
 #[derive(Debug)]
 pub(super) struct FirstUse {
     key: String,
@@ -30,6 +33,7 @@ impl SecondTier {
         self.config.refreshes_all && !self.refreshed.lock().contains(&xxh3_128(key.as_bytes()))
     }
 
+    /// Remembers the stored value in `read`, for the comparison with the loaded one.
     pub(super) fn first_use(&self, key: &str, read: &TierRead) -> FirstUse {
         let marker = self.names.key(key);
         let is_current =
@@ -43,23 +47,39 @@ impl SecondTier {
         FirstUse { key: key.to_owned(), stored }
     }
 
-    /// The load has an answer. Updates `markers`, or returns `None` if another write has overlapped.
+    /// Ends the first use of a key after its load. Unless the load has brought the stored value again, the
+    /// markers of the key are changed, in the tier and in `markers`.
+    ///
+    /// Returns whether the value may be stored: not if another write has overlapped or the tier has failed.
     pub(super) async fn end_first_use(
         &self,
         FirstUse { key, stored }: FirstUse,
-        loaded: Option<&(BTreeSet<String>, Bytes)>,
+        loaded: Option<&EncodedValue>,
         markers: &mut [(String, Marker)],
-    ) -> Option<()> {
-        // What was made of the stored value knows only the inner values of that one.
-        let is_same = stored.zip(loaded).is_some_and(|((known, stored), (inner, new))| {
-            inner.is_subset(&known) && note::is_same_value(&stored, new)
-        });
-        let is_alone = is_same || self.change_key_from(&key, markers).await?;
+    ) -> bool {
+        // Equal bytes are not enough. Values that were made of the stored one have only its markers, so they
+        // would miss the invalidation of a new inner value.
+        let is_same = match (stored, loaded) {
+            (Some((known, payload)), Some(new)) => {
+                new.inner.is_subset(&known) && note::is_same_value(&payload, &new.payload)
+            }
+            _ => false,
+        };
+        let may_store = if is_same {
+            true
+        } else {
+            match self.change_key_from(&key, markers).await {
+                KeyChange::Alone => true,
+                KeyChange::Overlapped => false,
+                // The stored value may still be valid, so the next use must load the key again.
+                KeyChange::Failed => return false,
+            }
+        };
         self.count_as_refreshed(&key);
-        is_alone.then_some(())
+        may_store
     }
 
-    /// The tier has no older value of this key any more.
+    /// Records that the tier has no older value of this key any more, so calls may take its value again.
     pub(super) fn count_as_refreshed(&self, key: &str) {
         if self.config.refreshes_all {
             self.refreshed.lock().insert(xxh3_128(key.as_bytes()));

@@ -3,19 +3,16 @@
 use std::collections::BTreeSet;
 use std::future::Future;
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::time::Duration;
-
-use bytes::Bytes;
 
 use super::SecondTier;
 use super::claims::HeldClaim;
 use super::inner::EVERY_TAG;
 use super::late_tags::BeforeLoad;
 use super::overwrite::Overwrite;
-use super::record_of::{Encoder, Kept};
+use super::record_of::Encoder;
 use super::refresh_all::FirstUse;
+use super::store_steps::{EncodedValue, Outcome};
 use super::types::Group;
-use crate::base::error::CacheResult;
 use crate::base::fault_injection::{PlantedBug, planted};
 use crate::base::sync::stack::grow_stack;
 use crate::base::sync::{Arc, block_on};
@@ -23,9 +20,8 @@ use crate::base::time::clock::{Tick, nanos};
 use crate::engine::context::frame::{Frame, is_tracked};
 use crate::engine::{Claim, Engine, LagWindow, TierWritePermit};
 use crate::entry::Entry;
-use crate::entry::encoding::Envelope;
 use crate::invalidation::{CacheInvalidation, Ticket};
-use crate::lease::{CopyUse, Marker, Near, SeenMarkers};
+use crate::lease::{CopyUse, Marker, Near};
 use crate::problem::ProblemKind;
 use crate::sharing::tier_storage::{Counts, Token};
 
@@ -44,7 +40,7 @@ pub(super) struct Target {
     pub(super) before: BeforeLoad,
     /// The record that the value replaces: the claim of this load, or what was there before the load.
     pub(super) replaces: Token,
-    /// Other processes wait until they are dropped.
+    /// Other processes wait until these claims are dropped.
     pub(super) claims: Vec<HeldClaim>,
     /// See [`History::replaced_body`].
     pub(super) replaced_body: u64,
@@ -62,7 +58,7 @@ impl TierWritePermit for Target {
             && entry.encoded(engine.codec()).is_ok()
     }
 
-    /// See [`SecondTier::dispatch`].
+    /// Writes in the background, unless the tier is local. See [`SecondTier::dispatch`].
     fn store(self: Box<Self>, claim: &Claim, entry: &Arc<Entry>, copy_use: CopyUse) {
         self.tier.absences.record_load(claim, entry, &self.before.epochs);
         let shared = self.shared(&claim.engine, Some(claim), entry);
@@ -74,6 +70,8 @@ impl TierWritePermit for Target {
         );
     }
 
+    /// The write would outdate its own value if it invalidates one of the value's tags. So the markers that
+    /// the value and the write have in common take the steps of `overwrite.rs`, like the marker of the key.
     fn join_write(&mut self, targets: &[&CacheInvalidation]) {
         let tags = targets.iter().filter(|what| matches!(what, CacheInvalidation::Tag(_)));
         let changed: BTreeSet<_> = tags.flat_map(|tag| self.tier.names.of_invalidation(tag)).collect();
@@ -83,11 +81,15 @@ impl TierWritePermit for Target {
             }
         }
         if !targets.is_empty() {
-            self.overwrite.iter().for_each(Overwrite::join_write);
+            for overwrite in &self.overwrite {
+                overwrite.join_write();
+            }
         }
     }
 
+    /// Tells the coming invalidation which markers it should find in the tier.
     fn expect_overwrite(&mut self) {
+        // The list is taken out for the loop, because `read_before` borrows all of `self`.
         let overwrites = std::mem::take(&mut self.overwrite);
         for overwrite in &overwrites {
             if let Some(before) = self.read_before(&overwrite.marker) {
@@ -111,14 +113,16 @@ impl TierWritePermit for Target {
         self.dispatch(Writer::new(engine, &entry, claim, invalidated), entry, shared, copy_use);
     }
 
-    /// A loader that has read the refused entry still needs its lease. So does an absence in memory.
+    /// The value is not stored, but its entry may still need markers and a lease: if the memory keeps it as
+    /// an absence, or if the loader around this one has read it.
     fn refuse(self: Box<Self>, claim: &Claim, entry: &Arc<Entry>, copy_use: CopyUse) {
         let is_cached =
             claim.engine.memory.peek(claim.key.as_ref()).is_some_and(|it| Arc::ptr_eq(&it, entry));
         if is_cached {
             self.tier.absences.record_load(claim, entry, &self.before.epochs);
         }
-        if (is_cached || is_tracked()) && entry.near().is_some_and(|near| near.markers.get().is_none()) {
+        let is_in_use = is_cached || is_tracked();
+        if is_in_use && lacks_markers(entry) {
             self.dispatch(
                 Writer::new(&claim.engine, entry, Some(claim), None),
                 Arc::clone(entry),
@@ -131,8 +135,17 @@ impl TierWritePermit for Target {
     }
 }
 
-/// Other processes would keep a provisional value for its whole time to live.
-fn stays_here(entry: &Entry) -> bool {
+/// Whether the entry is a copy that has yet to learn its markers, because its value has added tags or
+/// overwrites its key.
+///
+/// An entry that depends on every tag has an empty list instead. Such an entry must get no lease, because the
+/// tier cannot report all tags.
+pub(super) fn lacks_markers(entry: &Entry) -> bool {
+    entry.near().is_some_and(|near| near.markers.get().is_none())
+}
+
+/// Whether the value is provisional. Other processes would keep such a value for its whole time to live.
+pub(super) fn stays_here(entry: &Entry) -> bool {
     entry.is_provisional() && !planted(PlantedBug::ProvisionalValueIsShared)
 }
 
@@ -147,209 +160,97 @@ struct Writer {
 
 impl Writer {
     fn new(engine: &Engine, entry: &Entry, claim: Option<&Claim>, invalidated: Option<Ticket>) -> Self {
-        let stale_window =
-            claim.map_or_else(|| engine.stale_window(&entry.tags).get(), |claim| claim.policy.keep());
+        let stale_window = match claim {
+            Some(claim) => claim.policy.keep(),
+            None => engine.stale_window(&entry.tags).get(),
+        };
         Self { now: engine.now(), lag: claim.and_then(Claim::lag_window), stale_window, invalidated }
+    }
+}
+
+/// A value that may go to the tier, and is not encoded yet.
+struct SharedValue {
+    /// The names of the markers of what the value was made of.
+    inner: BTreeSet<String>,
+    encoder: Encoder,
+}
+
+impl SharedValue {
+    /// `None` if the value cannot be encoded.
+    fn encode(self, entry: &Entry) -> Option<EncodedValue> {
+        let payload = self.encoder.encode(entry)?;
+        Some(EncodedValue { inner: self.inner, payload })
     }
 }
 
 impl Target {
     /// The marker or the epoch with this name, if it was read before the source was used.
-    fn read_before(&mut self, name: &str) -> Option<&mut Marker> {
+    pub(super) fn read_before(&mut self, name: &str) -> Option<&mut Marker> {
         match self.tier.names.parts_of(name) {
             Some(("e", number)) => self.before.epochs.get_mut(number.parse::<usize>().ok()?),
             _ => self.markers.iter_mut().find(|(known, _)| known == name).map(|(_, marker)| marker),
         }
     }
 
-    /// `None` if the value stays in this process.
-    fn shared(
-        &self,
-        engine: &Arc<Engine>,
-        claim: Option<&Claim>,
-        entry: &Entry,
-    ) -> Option<(BTreeSet<String>, Encoder)> {
+    /// Prepares the value for the tier. `None` if it stays in this process. That is reported as a problem if
+    /// the cause is its tags, or what its loader has read.
+    fn shared(&self, engine: &Arc<Engine>, claim: Option<&Claim>, entry: &Entry) -> Option<SharedValue> {
         if self.name.is_none() || stays_here(entry) {
             return None;
         }
-        let stays_out = |why: &&str| {
-            if let Some(claim) = claim {
-                claim.report_problem(
-                    if *why == EVERY_TAG {
+        match self.tier.inner_names(entry) {
+            Ok(inner) => {
+                let counters = claim.and_then(|claim| claim.counters.clone());
+                Some(SharedValue { inner, encoder: Encoder::new(engine, counters) })
+            }
+            Err(why) => {
+                if let Some(claim) = claim {
+                    let kind = if why == EVERY_TAG {
                         ProblemKind::KeptFromTierByTags
                     } else {
                         ProblemKind::KeptFromTierByInnerValues
-                    },
-                    why,
-                );
+                    };
+                    claim.report_problem(kind, &why);
+                }
+                None
             }
-        };
-        let inner = self.tier.inner_names(entry).inspect_err(stays_out).ok()?;
-        Some((inner, Encoder::new(engine, claim.and_then(|claim| claim.counters.clone()))))
+        }
     }
 
-    fn dispatch(
-        mut self,
-        by: Writer,
-        entry: Arc<Entry>,
-        shared: Option<(BTreeSet<String>, Encoder)>,
-        copy_use: CopyUse,
-    ) {
+    /// Starts the steps of `store_steps.rs`, and counts their outcome. Without `shared`, they store nothing,
+    /// and only give the entry its markers and its lease.
+    fn dispatch(mut self, by: Writer, entry: Arc<Entry>, shared: Option<SharedValue>, copy_use: CopyUse) {
         self.lag = by.lag;
         let kept = self.tier.keep(&entry, by.now, by.stale_window, self.replaced_body);
         if kept.ttl.is_zero() {
             return self.remove();
         }
         Arc::clone(&self.tier).dispatch(Near::storing(entry.near().cloned(), async move {
-            let shared = shared.and_then(|(inner, encoder)| Some((inner, encoder.encode(&entry)?)));
-            let stored = if self.follow_first_use(shared.as_ref()).await.is_some()
-                && self.follow_overwrite(by.invalidated).await.is_some()
-            {
-                self.write(&entry, shared, copy_use, kept).await
+            let encoded = shared.and_then(|value| value.encode(&entry));
+            let has_markers =
+                self.follow_first_use(encoded.as_ref()).await && self.follow_overwrite(by.invalidated).await;
+            let outcome = if has_markers {
+                self.write(&entry, encoded, copy_use, kept).await
             } else {
-                // Nothing can be made of a value without markers, so the next load should come soon.
+                // No value that is made of this copy can be stored without its markers. So the copy lasts for
+                // one lease only, and the next load comes soon.
                 if let Some(near) = entry.near() {
                     near.limit_to(by.now.plus(nanos(self.tier.config.near_lease)));
                 }
-                Ok(false)
+                Ok(Outcome::NotStored)
             };
-            match stored {
-                _ if self.name.is_none() => {}
-                Ok(true) => Counts::increment(&self.tier.counts.stores),
-                Ok(false) | Err(_) => Counts::increment(&self.tier.counts.refused_stores),
+            // A memory-only value was never meant to be stored, so it does not count as refused.
+            if self.name.is_some() {
+                match outcome {
+                    Ok(Outcome::Stored) => Counts::increment(&self.tier.counts.stores),
+                    Ok(Outcome::NotStored) | Err(_) => Counts::increment(&self.tier.counts.refused_stores),
+                }
             }
         }));
     }
 
-    /// `None` if the value must not be stored.
-    async fn follow_first_use(&mut self, loaded: Option<&(BTreeSet<String>, Bytes)>) -> Option<()> {
-        let Some(first_use) = self.first_use.take() else { return Some(()) };
-        self.tier.end_first_use(first_use, loaded, &mut self.markers).await
-    }
-
-    /// Takes the new marker of an overwrite, and the record that is there now. `None` if the value must not
-    /// be stored.
-    async fn follow_overwrite(&mut self, invalidated: Option<Ticket>) -> Option<()> {
-        let overwrites = std::mem::take(&mut self.overwrite);
-        if overwrites.is_empty() {
-            return Some(());
-        }
-        if let Some(invalidated) = invalidated {
-            invalidated.await.ok()?;
-        }
-        for overwrite in &overwrites {
-            let is_epoch = self.tier.names.is_epoch(&overwrite.marker);
-            let marker = self.read_before(&overwrite.marker)?;
-            // An epoch that others have changed too matters only if a tag of the value has it.
-            *marker = overwrite.new_marker(*marker).or(is_epoch.then_some(*marker))?;
-        }
-        if let Some(name) = &self.name {
-            let present = self.tier.call(self.tier.config.tier.read(Some(name), &[])).await.ok()?.value;
-            self.replaces = Token::of_present(present.as_ref());
-        }
-        Some(())
-    }
-
-    /// `shared` has the names of the markers of what the value was made of, and its bytes. Without them, only
-    /// the lease of the entry begins.
-    async fn write(
-        &mut self,
-        entry: &Entry,
-        shared: Option<(BTreeSet<String>, Bytes)>,
-        copy_use: CopyUse,
-        kept: Kept,
-    ) -> CacheResult<bool> {
-        let mut markers = self.markers.clone();
-        if planted(PlantedBug::MarkersAfterLoad) {
-            let wanted: Vec<String> = markers.iter().map(|(name, _)| name.clone()).collect();
-            let now = self.tier.create(&wanted).await?.markers;
-            markers = wanted.into_iter().zip(now.into_iter().flatten()).collect();
-        }
-        let tier = Arc::clone(&self.tier);
-        let names = &tier.names;
-        let known: BTreeSet<&str> = markers.iter().filter_map(|(name, _)| names.tag_of(name)).collect();
-        let added: Vec<&str> = entry.tags.names().filter(|tag| !known.contains(tag)).collect();
-        // An entry that depends on every tag must get no lease: the tier cannot report all of them.
-        let lacks_markers = entry.near().is_some_and(|near| near.markers.get().is_none());
-        if lacks_markers && !added.is_empty() {
-            // The markers first, then the epochs: an invalidation changes them in the opposite order.
-            let mut wanted: Vec<String> = added.iter().map(|tag| names.tag(tag)).collect();
-            wanted.extend(names.epochs());
-            let now = tier.create(&wanted).await?;
-            let (added_markers, epochs) = now.markers.split_at(added.len());
-            let undisturbed = tier.late_markers.hold(&self.before, &added, (added_markers, epochs));
-            if !undisturbed && !planted(PlantedBug::NoEpochCheck) {
-                self.give_back().await?;
-                return Ok(false);
-            }
-            // From now on the tier reports changes of all markers.
-            let lease = if let CopyUse::Leased(lease) = copy_use.and(now.lease.as_ref()) {
-                Some(lease.end())
-            } else {
-                None
-            };
-            // A missing one counts as changed.
-            markers.extend(
-                wanted.into_iter().zip(added_markers.iter().map(|one| one.unwrap_or_else(Marker::changed))),
-            );
-            self.limit_by_lag(entry, &markers);
-            entry.begin_lease(lease, SeenMarkers::new(&markers));
-            if added_markers.contains(&None) {
-                return Ok(false);
-            }
-        } else if lacks_markers {
-            entry.begin_lease(None, SeenMarkers::new(&markers));
-        }
-        let (Some((inner, payload)), Some(_)) = (shared, &self.name) else {
-            return self.give_back().await.map(|_| false);
-        };
-        if let Some(all) = entry.dependencies()
-            && tier.add_inner(&mut markers, inner, all).await.is_none()
-        {
-            return self.give_back().await.map(|_| false);
-        }
-        self.limit_by_lag(entry, &markers);
-        if stays_here(entry) {
-            return self.give_back().await.map(|_| false);
-        }
-        let Some((record, ttl)) = kept.write(&tier, &markers, &payload) else {
-            return self.give_back().await.map(|_| false);
-        };
-        tier.list_type(self.group, Envelope::open(&payload)?.fingerprint, entry).await;
-        let id = Token::of(&record).id();
-        let mut stored = self.replace(Some((record.clone(), ttl))).await?;
-        if !stored && self.replaces != Token::ABSENT {
-            // The old value or the claim may have expired during the load.
-            self.replaces = Token::ABSENT;
-            stored = self.replace(Some((record, ttl))).await?;
-        }
-        if stored {
-            entry.set_record(id);
-        }
-        Ok(stored)
-    }
-
-    /// Makes the entry provisional if a marker that was not known at its commit is too young.
-    fn limit_by_lag(&self, entry: &Entry, markers: &[(String, Marker)]) {
-        let end =
-            self.lag.as_ref().and_then(|lag| lag.end_by_markers(markers.iter().map(|(_, marker)| *marker)));
-        if let Some((near, end)) = entry.near().zip(end) {
-            near.limit_to(end);
-        }
-    }
-
-    async fn give_back(&mut self) -> CacheResult<bool> {
-        if self.replaces == Token::ABSENT { Ok(false) } else { self.replace(None).await }
-    }
-
-    async fn replace(&mut self, new: Option<(Bytes, Duration)>) -> CacheResult<bool> {
-        let Some(name) = &self.name else { return Ok(false) };
-        let replaced = self.tier.replace(name, &self.replaces, new).await?;
-        self.claims.iter_mut().for_each(|claim| claim.replaced(&self.replaces));
-        Ok(replaced)
-    }
-
-    /// Removes the record that the value would have replaced.
+    /// Ends a load that has no value for the tier. Removes the record that the value would have replaced, and
+    /// those under earlier paths of its type, which the next miss would take instead.
     fn remove(mut self) {
         if self.replaces == Token::ABSENT && self.first_use.is_none() && self.moved.is_none() {
             return;
@@ -357,7 +258,9 @@ impl Target {
         let tier = Arc::clone(&self.tier);
         tier.dispatch(async move {
             self.follow_first_use(None).await;
-            if let Some(((family, key), own)) = self.moved.as_ref().zip(self.name.as_ref()) {
+            if let Some((family, key)) = &self.moved
+                && let Some(own) = &self.name
+            {
                 self.tier.remove_moved(*family, key, own).await;
             }
             drop(self.give_back().await);
@@ -366,13 +269,14 @@ impl Target {
 }
 
 impl SecondTier {
-    /// Runs a write on the thread of the tier. That of a local tier is done when this returns, so that it
-    /// survives a kill.
+    /// Runs a write on the thread of the tier, where it counts as unsent until it ends. A write to a local
+    /// tier runs on this thread instead. So it is done when this returns, and survives a kill of the process.
     pub(super) fn dispatch(&self, write: impl Future<Output = ()> + Send + 'static) {
         if !self.config.tier.is_local() {
             return drop(self.worker().spawn(self.unsent.count(write)));
         }
-        // As on that thread, the `Serialize` of a value is no part of the call, and neither is its panic.
+        // The write may run the `Serialize` of a value, which is user code. As on the thread of the tier,
+        // that code is no part of the cached call: it gets an empty frame, and its panic stops here.
         let write = AssertUnwindSafe(|| Frame::empty().enter(|| grow_stack(|| block_on(Box::pin(write)))));
         drop(catch_unwind(write));
     }

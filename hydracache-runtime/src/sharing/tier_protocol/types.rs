@@ -14,7 +14,7 @@ use crate::key::definitions::Declared;
 use crate::key::{type_arguments, without_version};
 use crate::sharing::tier_storage::{Token, Types};
 
-/// Other processes may change the list at the same time.
+/// How often a process tries to add a type to the list, which others may change at the same time.
 const ATTEMPTS: usize = 3;
 
 /// Until when this process need not list a group with a type again.
@@ -40,7 +40,10 @@ impl Group {
         }
     }
 
-    /// See `moved.rs`. A manual key has none, because it may have values of two types with one name.
+    /// Identifies the types of the function that differ from this one only in their modules, see `moved.rs`.
+    ///
+    /// A type without a module has no family. Neither has a manual key, because it may have values of two
+    /// types with one name.
     pub(super) fn family(self, type_name: &str) -> Option<u64> {
         let function = self.function?;
         if !type_name.contains("::") {
@@ -51,18 +54,22 @@ impl Group {
 }
 
 impl SecondTier {
-    /// Call it before a value is stored.
+    /// Makes sure that the list in the tier has the type of a value. Call it before the value is stored, so
+    /// that a reader who names no type can find the value.
+    ///
+    /// The tier is asked about each type only once in half of `max_ttl`.
     pub(super) async fn list_type(&self, group: Group, fingerprint: u64, entry: &Entry) {
         let family = entry.stored.value().and_then(|(_, info)| group.family(info.name()));
         let listing = (group.number, fingerprint, family);
-        let (now, max_ttl) = (Tick::of(&self.clock), self.config.max_ttl);
+        let now = Tick::of(&self.clock);
         {
             let mut listed = self.listed_types.lock();
             let until = listed.entry(listing).or_insert(Tick::ALWAYS);
             if now < *until {
                 return;
             }
-            *until = now.plus(nanos(max_ttl / 2));
+            // This is set before the calls below, so that concurrent stores do not repeat them.
+            *until = now.plus(nanos(self.config.max_ttl / 2));
         }
         for _ in 0..ATTEMPTS {
             match self.add_to_list(listing).await {
@@ -71,29 +78,32 @@ impl SecondTier {
                 Err(_) => break,
             }
         }
-        // The next value tries again.
+        // The type could not be listed, so the next value of this type tries again.
         self.listed_types.lock().insert(listing, Tick::ALWAYS);
     }
 
-    /// `false` if another process has changed the list meanwhile.
+    /// Returns whether the list has the type now, or `false` if another process has changed it meanwhile.
     async fn add_to_list(&self, (group, fingerprint, family): Listing) -> CacheResult<bool> {
-        let (name, max_ttl) = (self.names.types(), self.config.max_ttl);
+        let name = self.names.types();
         let present = self.call(self.config.tier.read(Some(&name), &[])).await?.value;
         let mut types = present.as_ref().map(|(stored, _)| Types::read(stored)).unwrap_or_default();
+        // This process looks again after half of `max_ttl`. A value that it stores just before then lives
+        // for another `max_ttl`, and the list must not expire first.
+        let max_ttl = self.config.max_ttl;
         let outlives_values = present.as_ref().is_some_and(|(_, left)| *left > max_ttl + max_ttl / 2);
-        let is_new_in_family = family.is_some_and(|family| types.add_to_family(family, fingerprint));
-        if !types.add(group, fingerprint) && !is_new_in_family && outlives_values {
+        let is_new_in_family = match family {
+            Some(family) => types.add_to_family(family, fingerprint),
+            None => false,
+        };
+        let is_new_in_group = types.add(group, fingerprint);
+        if !is_new_in_group && !is_new_in_family && outlives_values {
             return Ok(true);
         }
-        self.replace(
-            &name,
-            &Token::of_present(present.as_ref()),
-            Some((types.write(), self.config.marker_ttl())),
-        )
-        .await
+        let replaces = Token::of_present(present.as_ref());
+        self.replace(&name, &replaces, Some((types.write(), self.config.marker_ttl()))).await
     }
 
-    /// `None` if the tier does not answer.
+    /// The list of types, which is empty if the tier has none. `None` if the tier does not answer.
     pub(super) async fn read_types(&self) -> Option<Types> {
         let read = self.call(self.config.tier.read(Some(&self.names.types()), &[])).await.ok()?;
         Some(read.value.map(|(stored, _)| Types::read(&stored)).unwrap_or_default())
@@ -102,6 +112,7 @@ impl SecondTier {
     /// The fingerprints of the types that a value of the key may have.
     pub(crate) async fn types_of(&self, key: &str) -> Vec<u64> {
         let mut types = self.read_types().await.unwrap_or_default();
+        // The types that this process has stored count even if the tier has lost the list.
         for (group, fingerprint, _) in self.listed_types.lock().keys() {
             types.add(*group, *fingerprint);
         }

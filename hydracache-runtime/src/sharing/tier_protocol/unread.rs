@@ -1,7 +1,8 @@
 //! A value that stays in memory needs no markers, if the tier reports all changes.
 //!
-//! Its copy has [unread](Marker::unread) markers, which only tell when its load began. If a stored value is
-//! made of it later, they are read then. They count as those before the load if
+//! The copy of such a value has [unread](crate::lease::Marker::unread) markers, which only tell when its load
+//! began. If a stored value is made of it later, the markers are read then. They count as those before the
+//! load if
 //!
 //! 1. no report has ended the copy, under a lease that has not been replaced since the load, and
 //! 2. none was changed after the load began. This covers a change whose report is still to be written.
@@ -12,7 +13,7 @@ use super::SecondTier;
 use super::look::TierLookup;
 use crate::dependency::Dependencies;
 use crate::engine::RemoteWrite;
-use crate::lease::{CopyUse, Marker, Near, SeenMarkers};
+use crate::lease::{CopyUse, Near, SeenMarkers};
 
 impl SecondTier {
     /// Lets a load begin without a call of the tier. `None` if it needs its markers now.
@@ -43,14 +44,23 @@ impl SecondTier {
         }
         let (names, loads): (Vec<_>, Vec<_>) = self.first_loads(names, &copies).unzip();
         let markers = self.create(&names).await.ok()?.markers;
-        // A lease proves the reports before its own read, so it must be a later one.
-        let lease = self.call(self.config.tier.read(None, &[])).await.ok()?.lease?.end();
+        // A read that returns a lease proves only that the changes before that read were reported. So the
+        // lease comes from a second read, after the one of the markers.
+        let later_read = self.call(self.config.tier.read(None, &[])).await.ok()?;
+        let lease = later_read.lease?.end();
+        // This is condition 1 at the top of this file.
         let is_unreported = copies.iter().all(|near| near.lease().as_ref() == Some(&lease)) && all.hold();
-        let is_older = |(marker, load): (&Option<Marker>, u64)| {
-            marker.is_some_and(|it| !it.is_change() || it.made() < load)
-        };
-        (is_unreported && markers.iter().zip(loads).all(is_older))
-            .then(|| SeenMarkers::of_read(&names, &markers))
+        if !is_unreported {
+            return None;
+        }
+        // This is condition 2.
+        for (marker, load_began) in markers.iter().zip(loads) {
+            let marker = marker.as_ref()?;
+            if marker.is_change() && marker.made() >= load_began {
+                return None;
+            }
+        }
+        Some(SeenMarkers::of_read(&names, &markers))
     }
 
     /// The names that these copies have, each with the time at which the first of their loads began.
@@ -61,6 +71,7 @@ impl SecondTier {
             *began = unread.made().min(*began);
         }
         names.iter().filter_map(move |name| {
+            // A copy knows the tags of its value without the prefix of a marker, see `add_unread`.
             let aliases = [Some(name.as_str()), self.names.tag_of(name)];
             let began =
                 aliases.into_iter().flatten().filter_map(|name| first.get(&SeenMarkers::hash(name))).min()?;

@@ -1,0 +1,214 @@
+//! The calls of the tier that store a loaded value. `store.rs` starts them.
+//!
+//! 1. A first use or an overwrite settles the markers of the key.
+//! 2. The markers of the tags that the value has added are read.
+//! 3. The markers of the values that it was made of are added.
+//! 4. The record replaces the claim of the load, or what the tier had before the load.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use bytes::Bytes;
+
+use super::record_of::Kept;
+use super::store::{Target, lacks_markers, stays_here};
+use crate::base::error::CacheResult;
+use crate::base::fault_injection::{PlantedBug, planted};
+use crate::entry::Entry;
+use crate::entry::encoding::Envelope;
+use crate::invalidation::Ticket;
+use crate::lease::{CopyUse, Marker, SeenMarkers};
+use crate::sharing::tier_storage::Token;
+
+/// A value that is ready for the tier.
+pub(super) struct EncodedValue {
+    /// The names of the markers of what the value was made of.
+    pub(super) inner: BTreeSet<String>,
+    pub(super) payload: Bytes,
+}
+
+/// Whether the tier has the value after a write.
+pub(super) enum Outcome {
+    Stored,
+    NotStored,
+}
+
+/// What the tier says about the tags that a value has added.
+enum AddedTags {
+    /// None of them was invalidated during the load.
+    Undisturbed,
+    /// One of them may have been invalidated during the load.
+    Disturbed,
+    /// The tier has lost one of their markers.
+    MarkerMissing,
+}
+
+impl Target {
+    /// Ends the first use of the key, if this load is one, see `refresh_all.rs`. Returns whether the value
+    /// may be stored.
+    pub(super) async fn follow_first_use(&mut self, loaded: Option<&EncodedValue>) -> bool {
+        let Some(first_use) = self.first_use.take() else { return true };
+        self.tier.end_first_use(first_use, loaded, &mut self.markers).await
+    }
+
+    /// Step 3 of `overwrite.rs`, if this is an overwrite: takes the new markers, and the record that is there
+    /// now. Returns whether the value may be stored.
+    pub(super) async fn follow_overwrite(&mut self, invalidated: Option<Ticket>) -> bool {
+        let overwrites = std::mem::take(&mut self.overwrite);
+        if overwrites.is_empty() {
+            return true;
+        }
+        // The new markers are known only after the tier has accepted the invalidation.
+        if let Some(invalidated) = invalidated
+            && invalidated.await.is_err()
+        {
+            return false;
+        }
+        for overwrite in &overwrites {
+            let is_epoch = self.tier.names.is_epoch(&overwrite.marker);
+            let Some(marker) = self.read_before(&overwrite.marker) else { return false };
+            match overwrite.new_marker(*marker) {
+                Some(new) => *marker = new,
+                // An epoch that others have changed too matters only if a tag of the value has it. The old
+                // epoch stays, so the check of the added tags notices that.
+                None if is_epoch => {}
+                None => return false,
+            }
+        }
+        if let Some(name) = &self.name {
+            let Ok(read) = self.tier.call(self.tier.config.tier.read(Some(name), &[])).await else {
+                return false;
+            };
+            self.replaces = Token::of_present(read.value.as_ref());
+        }
+        true
+    }
+
+    /// Collects the markers of the value, and stores its record. Without `encoded`, the entry only gets its
+    /// markers and its lease.
+    pub(super) async fn write(
+        &mut self,
+        entry: &Entry,
+        encoded: Option<EncodedValue>,
+        copy_use: CopyUse,
+        kept: Kept,
+    ) -> CacheResult<Outcome> {
+        let mut markers = self.markers.clone();
+        if planted(PlantedBug::MarkersAfterLoad) {
+            let wanted: Vec<String> = markers.iter().map(|(name, _)| name.clone()).collect();
+            let now = self.tier.create(&wanted).await?.markers;
+            markers = wanted.into_iter().zip(now.into_iter().flatten()).collect();
+        }
+        let added = self.added_tags(entry, &markers);
+        if lacks_markers(entry) {
+            if added.is_empty() {
+                entry.begin_lease(None, SeenMarkers::new(&markers));
+            } else {
+                match self.read_added_tags(entry, &added, &mut markers, copy_use).await? {
+                    AddedTags::Undisturbed => {}
+                    AddedTags::Disturbed => return self.give_back().await,
+                    AddedTags::MarkerMissing => return Ok(Outcome::NotStored),
+                }
+            }
+        }
+        let Some(EncodedValue { inner, payload }) = encoded else { return self.give_back().await };
+        if let Some(all) = entry.dependencies() {
+            let has_all_markers = self.tier.add_inner(&mut markers, inner, all).await;
+            if !has_all_markers {
+                return self.give_back().await;
+            }
+        }
+        // One of the new markers may show a recent write. The value then becomes provisional only now.
+        self.limit_by_lag(entry, &markers);
+        if stays_here(entry) {
+            return self.give_back().await;
+        }
+        let Some((record, ttl)) = kept.write(&self.tier, &markers, &payload) else {
+            return self.give_back().await;
+        };
+        self.tier.list_type(self.group, Envelope::open(&payload)?.fingerprint, entry).await;
+        let id = Token::of(&record).id();
+        let mut is_stored = self.replace(Some((record.clone(), ttl))).await?;
+        if !is_stored && self.replaces != Token::ABSENT {
+            // The old value or the claim may have expired during the load. So the second attempt fills an
+            // empty place, but leaves the record of another process alone.
+            self.replaces = Token::ABSENT;
+            is_stored = self.replace(Some((record, ttl))).await?;
+        }
+        if !is_stored {
+            return Ok(Outcome::NotStored);
+        }
+        entry.set_record(id);
+        Ok(Outcome::Stored)
+    }
+
+    /// The tags of the entry that have no marker in `markers`, because the load has learned them from its
+    /// value.
+    fn added_tags<'a>(&self, entry: &'a Entry, markers: &[(String, Marker)]) -> Vec<&'a str> {
+        let names = &self.tier.names;
+        let known: BTreeSet<&str> = markers.iter().filter_map(|(name, _)| names.tag_of(name)).collect();
+        entry.tags.names().filter(|tag| !known.contains(tag)).collect()
+    }
+
+    /// Reads the markers of the `added` tags, see `late_tags.rs`. Unless the load was disturbed, they are
+    /// appended to `markers`, and the entry gets its markers and its lease.
+    async fn read_added_tags(
+        &self,
+        entry: &Entry,
+        added: &[&str],
+        markers: &mut Vec<(String, Marker)>,
+        copy_use: CopyUse,
+    ) -> CacheResult<AddedTags> {
+        // The markers are read before the epochs, because an invalidation changes them in the opposite order.
+        // So a read that gets a new marker also gets the new epoch, which shows the invalidation.
+        let mut wanted: Vec<String> = added.iter().map(|tag| self.tier.names.tag(tag)).collect();
+        wanted.extend(self.tier.names.epochs());
+        let now = self.tier.create(&wanted).await?;
+        let (added_markers, epochs) = now.markers.split_at(added.len());
+        let is_undisturbed = self.tier.late_markers.hold(&self.before, added, (added_markers, epochs));
+        if !is_undisturbed && !planted(PlantedBug::NoEpochCheck) {
+            return Ok(AddedTags::Disturbed);
+        }
+        // From now on the tier reports the changes of all markers, if both reads had the same lease.
+        let lease = match copy_use.and(now.lease.as_ref()) {
+            CopyUse::Leased(lease) => Some(lease.end()),
+            CopyUse::Once | CopyUse::NotYet => None,
+        };
+        // A missing marker counts as one that has just changed.
+        let present = added_markers.iter().map(|marker| marker.unwrap_or_else(Marker::changed));
+        markers.extend(wanted.into_iter().zip(present));
+        // The limit is set first, because the lease lets hits use the entry.
+        self.limit_by_lag(entry, markers);
+        entry.begin_lease(lease, SeenMarkers::new(markers));
+        Ok(if added_markers.contains(&None) { AddedTags::MarkerMissing } else { AddedTags::Undisturbed })
+    }
+
+    /// Makes the entry provisional if a marker that was not known at its commit is too young.
+    fn limit_by_lag(&self, entry: &Entry, markers: &[(String, Marker)]) {
+        let Some(lag) = &self.lag else { return };
+        let Some(end) = lag.end_by_markers(markers.iter().map(|(_, marker)| *marker)) else { return };
+        if let Some(near) = entry.near() {
+            near.limit_to(end);
+        }
+    }
+
+    /// Ends a write without storing. Removes the record that the value would have replaced, which usually is
+    /// the claim of this load, so that other processes stop waiting.
+    pub(super) async fn give_back(&mut self) -> CacheResult<Outcome> {
+        if self.replaces != Token::ABSENT {
+            self.replace(None).await?;
+        }
+        Ok(Outcome::NotStored)
+    }
+
+    /// Replaces the record that the load has seen, or removes it. Returns whether it was still there.
+    async fn replace(&mut self, new: Option<(Bytes, Duration)>) -> CacheResult<bool> {
+        let Some(name) = &self.name else { return Ok(false) };
+        let replaced = self.tier.replace(name, &self.replaces, new).await?;
+        // The record is gone in either case. If it was a claim of this load, its drop need not remove it.
+        for claim in &mut self.claims {
+            claim.replaced(&self.replaces);
+        }
+        Ok(replaced)
+    }
+}
