@@ -41,7 +41,9 @@ impl Marker {
     pub fn random() -> Self {
         // `RandomState` is seeded by the operating system for each thread, and differs with each call. But
         // the children of a `fork` inherit it, and a later child can get the id of an earlier one.
-        let (random, process) = (RandomState::new(), (process_id(), wall_clock()));
+        // So the hash also covers the id of the process and the time.
+        let random = RandomState::new();
+        let process = (process_id(), wall_clock());
         let half = |which: u8| u128::from(random.hash_one((process, which)));
         Self::from_bytes((half(0) << 64 | half(1)).to_le_bytes())
     }
@@ -71,8 +73,10 @@ impl Marker {
         u64::from_be_bytes(self.head) & ((1 << 48) - 1)
     }
 
+    /// A marker with the layout that [`CREATED`] describes.
     fn with_time(kind: [u8; 2]) -> Self {
-        let (mut bytes, millis) = (Self::random().bytes, unix_time().as_millis().to_be_bytes());
+        let mut bytes = Self::random().bytes;
+        let millis = unix_time().as_millis().to_be_bytes();
         bytes[..2].copy_from_slice(&kind);
         bytes[2..8].copy_from_slice(&millis[10..]);
         Self::from_bytes(bytes)
@@ -93,6 +97,7 @@ impl Marker {
     /// A marker that changes with each of these, and has the time of the latest. `None` without any.
     pub(crate) fn of_all(all: &[Self]) -> Option<Self> {
         let mut head = all.iter().min_by_key(|one| one.age())?.head;
+        // The result counts as a change if any part is one, even if the latest part was only created.
         if head[..2] == CREATED && all.iter().any(Self::is_change) {
             head[..2].copy_from_slice(&CHANGED);
         }
@@ -108,8 +113,11 @@ impl Marker {
     /// The time since it was made, by the wall clock. `None` if it does not tell.
     pub(crate) fn age(&self) -> Option<Duration> {
         let made = Duration::from_millis(self.made());
-        let (has_time, now) = (self.is_change() || self.head[..2] == CREATED, unix_time());
-        (has_time && made < now + MAX_AHEAD).then(|| now.saturating_sub(made))
+        let now = unix_time();
+        let begins_like_time = self.is_change() || self.head[..2] == CREATED;
+        let has_time = begins_like_time && made < now + MAX_AHEAD;
+        // The marker may be from a machine whose clock is a little ahead.
+        if has_time { Some(now.saturating_sub(made)) } else { None }
     }
 
     /// The bytes of the marker.

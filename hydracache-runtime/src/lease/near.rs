@@ -21,7 +21,8 @@ impl SeenMarkers {
         Self(markers.iter().map(|(name, marker)| (Self::hash(name), *marker)).collect())
     }
 
-    /// A missing marker counts as one that has changed since.
+    /// The markers that a read of the tier has returned. A missing one gets a new random value, which counts
+    /// as a change and matches no later read.
     pub(crate) fn of_read(names: &[String], markers: &[Option<Marker>]) -> Self {
         let seen = |(name, marker): (&String, &Option<Marker>)| {
             (Self::hash(name), marker.unwrap_or_else(Marker::changed))
@@ -29,13 +30,14 @@ impl SeenMarkers {
         Self(names.iter().zip(markers).map(seen).collect())
     }
 
-    /// See `sharing/tier_protocol/unread.rs`.
+    /// Placeholders for markers that a load has not read, see `sharing/tier_protocol/unread.rs`.
     pub(crate) fn unread(names: &[String]) -> Self {
         let unread = Marker::unread();
         Self(names.iter().map(|name| (Self::hash(name), unread)).collect())
     }
 
-    /// Gives unread markers those of the tags of a loaded value, under the bare tags.
+    /// If these are placeholders, adds one for each tag that the loaded value has brought, with the same
+    /// time. The names of markers are not known in this layer, so the hashes are those of the bare tags.
     #[cold]
     pub(crate) fn add_unread<'a>(&mut self, tags: impl Iterator<Item = &'a str>) {
         if let Some(&(_, unread)) = self.0.first()
@@ -45,6 +47,7 @@ impl SeenMarkers {
         }
     }
 
+    /// Whether these are placeholders. A list never mixes them with real markers.
     pub(crate) fn is_unread(&self) -> bool {
         self.0.first().is_some_and(|(_, marker)| marker.is_unread())
     }
@@ -80,8 +83,9 @@ pub(crate) struct Near {
     pub(crate) markers: OnceLock<SeenMarkers>,
     /// Identifies the record of the value in the tier, if it has one.
     pub(crate) record: OnceLock<u64>,
+    /// Set while the write to the tier runs, see [`storing`](Self::storing).
     is_being_stored: AtomicBool,
-    /// It stands for several copies, see [`merge`](Self::merge).
+    /// Whether this stands for several copies, see [`merge`](Self::merge).
     pub(crate) is_merged: bool,
 }
 
@@ -101,7 +105,7 @@ impl Near {
         }
     }
 
-    /// For a cache without a second tier.
+    /// For a provisional value in a cache without a second tier. Only [`limit_to`](Self::limit_to) ends it.
     pub(crate) fn without_tier() -> Arc<Self> {
         Arc::new(Self::new(Tick::NEVER, u64::MAX, &Arc::default()))
     }
@@ -116,8 +120,8 @@ impl Near {
         Tick::from_raw(self.provisional_until.load(Ordering::Acquire))
     }
 
-    /// Call it if the tier reports all changes of the markers under this lease, and they are the current
-    /// ones.
+    /// Lets the copy be used while this lease lasts, in place of any earlier lease. Call it only if the
+    /// markers are the current ones, and the tier reports all their changes under this lease.
     pub(crate) fn begin_lease(&self, lease: LeaseEnd) {
         let current = self.lease.get_or_init(|| PlainMutex::new(lease.clone()));
         *current.lock() = lease;
@@ -133,17 +137,22 @@ impl Near {
         self.stamp.fetch_max(stamp, Ordering::AcqRel);
     }
 
-    /// Wraps the write of a value to the tier. It may learn the markers, from this call until its end.
+    /// Wraps the write of a value to the tier, in which the copy may learn its markers. Readers expect them
+    /// from this call until the write ends.
     pub(crate) fn storing(
         near: Option<Arc<Self>>,
         write: impl Future<Output = ()>,
     ) -> impl Future<Output = ()> {
-        let note =
-            move |is_so| near.iter().for_each(|near| near.is_being_stored.store(is_so, Ordering::Release));
-        note(true);
+        // The flag is set before the future runs, because a reader may come before its first poll.
+        if let Some(near) = &near {
+            near.is_being_stored.store(true, Ordering::Release);
+        }
         async move {
             write.await;
-            note(false);
+            // With `Release`, a reader that stops waiting also sees the markers that the write has set.
+            if let Some(near) = &near {
+                near.is_being_stored.store(false, Ordering::Release);
+            }
         }
     }
 
@@ -163,27 +172,28 @@ impl Near {
 
     /// The part of [`end`](Self::end) that only moves forward.
     pub(crate) fn leased_until(&self) -> Tick {
-        self.lease.get().map_or(Tick::ALWAYS, |lease| lease.lock().now()).min(self.provisional_until())
+        let lease_end = self.lease.get().map_or(Tick::ALWAYS, |lease| lease.lock().now());
+        lease_end.min(self.provisional_until())
     }
 
+    /// Whether the markers were last read before the latest `catch_up`. Only a lease can then prove that they
+    /// have not changed.
     pub(crate) fn is_before_catch_up(&self) -> bool {
         self.stamp.load(Ordering::Acquire) < self.caught_up.load(Ordering::Acquire)
             && !planted(PlantedBug::CatchUpKeepsUnreported)
     }
 
-    /// One for each lease, which expires with the first of its copies. Their markers are lost.
+    /// Replaces many copies by one for each of their leases, and one for those without a lease. Each of the
+    /// results expires with the first of its copies. The markers of the copies are lost.
     pub(crate) fn merge(copies: &[Arc<Self>]) -> Vec<Arc<Self>> {
         let mut merged: Vec<Self> = Vec::new();
         for copy in copies {
             let lease = copy.lease();
-            let at = merged.iter().position(|known| known.lease() == lease).unwrap_or_else(|| {
-                let all = Self::new(Tick::NEVER, u64::MAX, &copy.caught_up);
-                if let Some(lease) = &lease {
-                    all.begin_lease(lease.clone());
-                }
-                merged.push(Self { markers: SeenMarkers::default().into(), is_merged: true, ..all });
-                merged.len() - 1
-            });
+            let at = merged.iter().position(|known| known.lease() == lease).unwrap_or(merged.len());
+            if at == merged.len() {
+                merged.push(Self::merged_under(lease, &copy.caught_up));
+            }
+            // No other thread can see the merged copies yet, so `Relaxed` is enough for them.
             merged[at].limit_to(copy.provisional_until());
             merged[at].stamp.fetch_min(copy.stamp.load(Ordering::Acquire), Ordering::Relaxed);
             merged[at].until.fetch_min(copy.until.load(Ordering::Acquire), Ordering::Relaxed);
@@ -191,6 +201,16 @@ impl Near {
         merged.into_iter().map(Arc::new).collect()
     }
 
+    /// A merged copy that stands for none yet, and so has no end of its own.
+    fn merged_under(lease: Option<LeaseEnd>, caught_up: &Arc<AtomicU64>) -> Self {
+        let endless = Self::new(Tick::NEVER, u64::MAX, caught_up);
+        if let Some(lease) = lease {
+            endless.begin_lease(lease);
+        }
+        Self { markers: SeenMarkers::default().into(), is_merged: true, ..endless }
+    }
+
+    /// The memory that this takes, with its markers.
     pub(crate) fn bytes(&self) -> usize {
         size_of::<Self>() + self.markers.get().map_or(0, |markers| size_of_val(markers.all()))
     }

@@ -54,7 +54,8 @@ impl NearCopies {
     /// A new lease. It is expired until it is renewed. Start a new one with each connection: changes between
     /// two connections are not reported.
     pub fn lease(&self) -> NearLease {
-        let (until, mut leases) = (Arc::new(AtomicU64::new(0)), self.leases.lock());
+        let until = Arc::new(AtomicU64::new(0));
+        let mut leases = self.leases.lock();
         leases.retain(|lease| lease.strong_count() > 0);
         leases.push(Arc::downgrade(&until));
         NearLease { until, clock: Arc::clone(&self.clock), length: self.length }
@@ -63,7 +64,8 @@ impl NearCopies {
     /// Whether copies may be in use under another lease than this one.
     pub(crate) fn has_lease_besides(&self, lease: Option<&NearLease>) -> bool {
         let all: Vec<_> = self.leases.lock().iter().filter_map(Weak::upgrade).map(LeaseEnd).collect();
-        let (own, now) = (lease.map(NearLease::end), Tick::of(&*self.clock));
+        let own = lease.map(NearLease::end);
+        let now = Tick::of(&*self.clock);
         all.iter().any(|end| own.as_ref() != Some(end) && now < end.now())
     }
 
@@ -139,6 +141,8 @@ impl Renewal {
     /// Renews the lease. Call it when the server has answered and all changes that it reported before that
     /// answer were passed to [`NearCopies::changed`]. The lease counts from the start of the renewal.
     pub fn confirm(self) {
+        // With `Release`, a hit that sees the later end also sees the invalidations that were reported
+        // before. The maximum keeps a slow renewal from shortening the lease.
         self.lease.until.fetch_max(self.until.raw(), Ordering::Release);
     }
 }
@@ -161,7 +165,10 @@ impl CopyUse {
         lease.map_or(Self::Once, Self::Leased)
     }
 
-    /// For a copy with additional markers, read under another lease.
+    /// For a copy with additional markers, which a second read has returned under the lease `other`.
+    ///
+    /// The use stays only if both reads had the same lease, or both had none. Otherwise no single lease
+    /// covers all markers.
     pub(crate) fn and(self, other: Option<&NearLease>) -> Self {
         match (self, other) {
             (Self::Leased(lease), Some(other)) if lease.is(other) => Self::Leased(lease),

@@ -1,6 +1,7 @@
 //! The leases of those who read invalidations for a cache: its bus, and the followers of an outbox.
 //!
-//! They limit the lag in the background. But when a frozen process continues, a call may come before them.
+//! These readers flush the cache in the background when they lag too much. But when a frozen process
+//! continues, a call may run before they do. So each call checks their leases.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
@@ -16,6 +17,7 @@ pub(crate) struct ReaderLeases {
     clock: SystemClock,
     /// [`Tick::NEVER`] marks a free place.
     ends: PlainMutex<Vec<Tick>>,
+    /// The least of `ends`, so that a hit needs no lock.
     earliest: AtomicU64,
 }
 
@@ -32,8 +34,11 @@ impl ReaderLeases {
         self.earliest.load(Ordering::Acquire) == Tick::NEVER.raw()
     }
 
+    /// Whether no lease has expired.
     pub(crate) fn are_valid(&self) -> bool {
         let end = Tick::from_raw(self.earliest.load(Ordering::Acquire));
+        // The coarse time is cheaper and never earlier than the exact one. So the exact clock is read only
+        // near the end.
         end == Tick::NEVER || self.clock.coarse_tick() < end || self.clock.tick() < end
     }
 
@@ -41,18 +46,25 @@ impl ReaderLeases {
     pub(crate) fn add(self: &Arc<Self>, max_lag: Duration) -> ReaderLease {
         let place = self.change(|ends| {
             let place = ends.iter().position(|end| *end == Tick::NEVER).unwrap_or(ends.len());
-            ends.resize(ends.len().max(place + 1), Tick::NEVER);
+            if place == ends.len() {
+                ends.push(Tick::NEVER);
+            }
             ends[place] = self.end_of(Instant::now(), max_lag);
             place
         });
         ReaderLease { all: Arc::clone(self), place }
     }
 
-    /// The clock is read first, so that a pause in between shortens the lease.
+    /// The tick at which `max_lag` has passed after `since`.
     fn end_of(&self, since: Instant, max_lag: Duration) -> Tick {
-        self.clock.tick().plus(nanos(max_lag).min(u64::MAX / 2)).minus(nanos(since.elapsed()))
+        // The limit keeps the end below `Tick::NEVER`, which marks a free place.
+        let length = nanos(max_lag).min(u64::MAX / 2);
+        // The tick is read before the elapsed time, so that a pause in between shortens the lease.
+        let now = self.clock.tick();
+        now.plus(length).minus(nanos(since.elapsed()))
     }
 
+    /// Changes the ends, and updates `earliest` under the same lock, so that no older result can replace it.
     fn change<R>(&self, change: impl FnOnce(&mut Vec<Tick>) -> R) -> R {
         let mut ends = self.ends.lock();
         let result = change(&mut ends);

@@ -17,7 +17,7 @@ const OF_DEFINITION: u64 = 0xFFFF_FFFF << 32;
 pub(super) struct Identity {
     /// `None` before 0.1.15.
     pub(super) terms: Option<Terms>,
-    /// That of the function itself comes first. An owner before 0.1.18 sends none.
+    /// The definition of the function itself comes first. An owner before 0.1.18 sends none.
     pub(super) definitions: Vec<Definition>,
 }
 
@@ -28,6 +28,8 @@ impl Identity {
         self.has_terms(cache, key) && self.has_bodies(namespace)
     }
 
+    /// Whether the value was made on all terms of this process. A value from a release without terms passes,
+    /// unless its key or one of its functions has a term that such a release cannot have kept.
     fn has_terms(&self, cache: u64, key: &str) -> bool {
         if let Some(terms) = &self.terms {
             return terms.suffice(cache);
@@ -36,8 +38,10 @@ impl Identity {
         functions.map(|function| function.namespace).chain([key]).all(|name| !needs_terms(cache, name))
     }
 
-    /// A function that no longer calls an inner function has changed. A program that only reads the value
-    /// need not have its functions.
+    /// Whether this process has the same bodies of all functions that have made the value.
+    ///
+    /// If the reader is a function, each definition must be known here: without one of its inner functions,
+    /// the reader has changed. A program that only reads the value need not have its functions.
     fn has_bodies(&self, namespace: &str) -> bool {
         let is_function = Declared::of(namespace).is_some();
         self.definitions
@@ -62,19 +66,17 @@ impl Identity {
     pub(super) fn read(bytes: &[u8]) -> Self {
         let words: Vec<_> = bytes.as_chunks().0.iter().copied().map(u64::from_le_bytes).collect();
         let at_end = words.iter().rev().take_while(|word| **word >= OF_DEFINITION).count();
-        // The last term may look like such a word by chance.
-        let terms = words.len() - at_end / 4 * 4;
+        // The last term may look like a word of a definition by chance. So only whole groups of four count.
+        let term_count = words.len() - at_end / 4 * 4;
+        let terms = if words.is_empty() { None } else { Some(Terms::read(&bytes[..term_count * 8])) };
         let number = |high: u64, low: u64| (high << 32) | (low & !OF_DEFINITION);
-        let definitions = words[terms..].as_chunks::<4>().0.iter();
-        Self {
-            terms: (!words.is_empty()).then(|| Terms::read(&bytes[..terms * 8])),
-            definitions: definitions
-                .map(|words| Definition {
-                    function: number(words[0], words[1]),
-                    id: number(words[2], words[3]),
-                })
-                .collect(),
-        }
+        let definitions = words[term_count..]
+            .as_chunks::<4>()
+            .0
+            .iter()
+            .map(|words| Definition { function: number(words[0], words[1]), id: number(words[2], words[3]) })
+            .collect();
+        Self { terms, definitions }
     }
 }
 
