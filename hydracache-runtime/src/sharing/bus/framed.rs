@@ -15,7 +15,7 @@ use crate::invalidation::CacheInvalidationMessage;
 
 /// A [`CacheInvalidationBus`] within one process that encodes messages as [`CacheInvalidationFrame`]s.
 ///
-/// It behaves like [`InMemoryInvalidationBus`](crate::InMemoryInvalidationBus), but each message is encoded
+/// This behaves like [`InMemoryInvalidationBus`](crate::InMemoryInvalidationBus), but each message is encoded
 /// when it is published and decoded by each subscriber. Use it in tests of code that handles frames. Frames
 /// of other clusters are ignored. Invalid bytes are received as
 /// [`Undecodable`](CacheInvalidationReceive::Undecodable).

@@ -57,6 +57,7 @@ pub(super) fn is_whole(sequences: RangeInclusive<u64>, messages: &[CacheInvalida
         }
         match sequence.checked_add(1) {
             Some(after) => next = after,
+            // No message may follow the highest possible number. The check below sees to that.
             None => break,
         }
     }

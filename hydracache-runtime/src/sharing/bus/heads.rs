@@ -16,6 +16,7 @@ pub(super) const MAX_HEADS: usize = 4_096;
 #[derive(Debug, Default)]
 pub(super) struct Heads {
     known: HashMap<(SmolStr, u64), Head>,
+    /// Counts the recorded positions, to find the publisher that has published least recently.
     advanced: u64,
     some_are_forgotten: bool,
 }
@@ -44,6 +45,7 @@ impl Heads {
         self.known.insert(key, Head { sequence: position.sequence(), advanced });
     }
 
+    /// Forgets the generation that has published least recently.
     fn forget_one(&mut self) {
         let oldest = self.known.iter().min_by_key(|(_, head)| head.advanced).map(|(key, _)| key.clone());
         if let Some(oldest) = oldest {

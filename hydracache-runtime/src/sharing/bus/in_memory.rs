@@ -16,7 +16,7 @@ const DEFAULT_CAPACITY: usize = 4_096;
 
 /// A [`CacheInvalidationBus`] between caches of one process.
 ///
-/// It keeps the last `capacity` messages, shared by all subscribers and by
+/// The bus keeps the last `capacity` messages, shared by all subscribers and by
 /// [`replay`](CacheInvalidationBus::replay). Publishing never waits for a subscriber. A subscriber that is
 /// too slow is told how many messages it missed. A cache sends up to 10,000 messages a second, so with the
 /// default capacity a receiver may lag by 0.4 s before it has to flush. Subscriptions close when the bus is

@@ -55,21 +55,25 @@ impl<F: Clone> Log<F> {
         drop(displaced);
     }
 
-    /// Wakes readers that wait for a record. It runs their wakers, so do not call it under a lock.
+    /// Wakes readers that wait for a record. Their wakers run here, so do not call this under a lock.
     pub(crate) fn wake_readers(&self) {
         self.0.changed.notify(usize::MAX);
     }
 
     /// Appends a record without waking the readers. Returns the record that had to make room.
     pub(crate) fn append(&self, message: Option<&CacheInvalidationMessage>, form: F) -> Option<Record<F>> {
-        let position =
-            message.filter(|message| message.is_sequenced()).map(CacheInvalidationMessage::position);
         let mut state = self.0.state.lock();
-        if let Some(position) = position {
+        let mut position = None;
+        if let Some(message) = message
+            && message.is_sequenced()
+        {
             // A position message counts too: it announces a publisher that has not published anything yet.
-            state.heads.advance(position);
+            state.heads.advance(message.position());
+            // Only a message with a number of its own can be replayed.
+            if message.is_numbered() {
+                position = Some(message.position().clone());
+            }
         }
-        let position = message.filter(|message| message.is_numbered()).and(position).cloned();
         state.records.push_back(Record { position, form });
         let displaced = if state.records.len() > self.0.capacity { state.records.pop_front() } else { None };
         state.gone += u64::from(displaced.is_some());
@@ -92,7 +96,9 @@ impl<F: Clone> Log<F> {
     ) -> Option<Vec<CacheInvalidationMessage>> {
         let state = self.0.state.lock();
         let head = state.heads.of(publisher, generation)?;
-        let (start, end) = (*sequences.start(), head.min(*sequences.end()));
+        let start = *sequences.start();
+        let end = head.min(*sequences.end());
+        // The caller knows of a later message than this log does, so the log cannot say what is missing.
         if start > head.saturating_add(1) {
             return None;
         }
@@ -110,8 +116,8 @@ impl<F: Clone> Log<F> {
         // A message that was published twice or late is duplicated or out of order in the log.
         found.sort_by_key(|(sequence, _)| *sequence);
         found.dedup_by_key(|(sequence, _)| *sequence);
-        let messages: Option<Vec<_>> = found.into_iter().map(|(_, form)| form).map(read).collect();
-        messages.filter(|messages| is_whole(start..=end, messages))
+        let messages = found.into_iter().map(|(_, form)| form).map(read).collect::<Option<Vec<_>>>()?;
+        if is_whole(start..=end, &messages) { Some(messages) } else { None }
     }
 }
 
@@ -171,6 +177,7 @@ impl<F: Clone> Tail<F> {
         }
     }
 
+    /// The next record or status. `None` if the reader must wait.
     fn try_next(&mut self) -> Option<Next<F>> {
         let state = self.shared.state.lock();
         let Some(ahead) = self.next.checked_sub(state.gone) else {
@@ -184,7 +191,8 @@ impl<F: Clone> Tail<F> {
                 self.next += 1;
                 Some(Next::Record(record.form.clone()))
             }
-            None => state.closed.then_some(Next::Closed),
+            None if state.closed => Some(Next::Closed),
+            None => None,
         }
     }
 

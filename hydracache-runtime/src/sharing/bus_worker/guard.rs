@@ -44,8 +44,8 @@ pub(super) fn with_engine(engine: &Weak<Engine>, work: impl FnOnce(&Engine)) {
     }
 }
 
-/// Drops a subscription on a blocking thread. It may own a tokio runtime, and tokio panics if that is dropped
-/// in an async task.
+/// Drops a subscription on a blocking thread. The subscription may own a tokio runtime, and tokio panics if
+/// that is dropped in an async task.
 pub(super) fn drop_receiver(receiver: Box<dyn CacheInvalidationReceiver>) {
     let dropped = catch_unwind(AssertUnwindSafe(|| drop(spawn_blocking(move || drop(receiver)))));
     if dropped.is_err() {

@@ -20,13 +20,19 @@ pub(super) async fn limit(engine: Weak<Engine>, progress: Progress, lease: Reade
     let mut has_warned = false;
     loop {
         let Some(current) = progress.lock().clone() else { return };
-        // A late confirmation does not revive the lease: its messages may not be applied yet.
-        let (confirmed, now) = (current.confirmed(), Instant::now());
+        let confirmed = current.confirmed();
+        // This is read before the flush, because a renewal promises that the flush came after its time.
+        let now = Instant::now();
+        // A late confirmation does not revive an expired lease: its messages may not be applied yet.
         if lease.left().is_zero() {
-            flush(&engine, &current, std::mem::replace(&mut has_warned, true));
+            flush(&engine, &current, has_warned);
+            has_warned = true;
             lease.renew(now, current.max_lag());
         } else {
-            has_warned &= current.problem().is_some();
+            // Each outage gets one warning.
+            if current.problem().is_none() {
+                has_warned = false;
+            }
             lease.renew(confirmed, current.max_lag());
         }
         system_sleep(lease.left().min(current.interval() / 2)).await;

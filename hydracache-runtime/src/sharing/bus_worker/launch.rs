@@ -23,20 +23,28 @@ impl Drop for Unstarted {
 
 impl Unstarted {
     fn start(mut self) -> io::Result<()> {
-        let work = move || self.0.take().map(|(runtime, worker)| worker.run_on(runtime));
+        // The closure owns all of `self`, so `Drop` also shuts the runtime down if no thread can be started.
+        let work = move || {
+            if let Some((runtime, worker)) = self.0.take() {
+                worker.run_on(runtime);
+            }
+        };
         thread::Builder::new().name("hydracache-bus".into()).spawn(work).map(drop)
     }
 }
 
+/// Starts the thread now, or when the standby of the cache ends. An error of that later start goes to those
+/// who wait for the queue.
 pub(super) fn launch(engine: &Engine, runtime: Runtime, worker: BusWorker) -> io::Result<()> {
-    let (queue, standby) = (Arc::clone(&worker.publisher.queue), &engine.config().standby);
+    let queue = Arc::clone(&worker.publisher.queue);
+    let standby = &engine.config().standby;
     let unstarted = Unstarted(Some((runtime, worker)));
     if !standby.is_on() {
         return unstarted.start();
     }
     standby.afterwards(move || {
         if let Err(error) = unstarted.start() {
-            // Otherwise callers would wait for it forever.
+            // Without this failure, callers would wait for their invalidations forever.
             queue.failed(
                 0,
                 &Error::caused_by("no thread syncs the second tier; raise the limit on threads", error),

@@ -44,18 +44,22 @@ impl Publisher {
         loop {
             let interval = sleep(&self.clock, POSITION_INTERVAL);
             match first_of(self.queue.wait_for_work(), interval).await {
+                // Nothing was queued for a whole interval.
                 None => {
                     self.publish_position().await;
                     continue;
                 }
+                // The queue is closed and empty.
                 Some(false) => return,
                 Some(true) => {}
             }
             if let Some(pause) = pace.next(Instant::now()) {
                 system_sleep(pause).await;
             }
+            // The head is taken after the pause, because until then it can absorb more invalidations.
             let Some(message) = self.queue.head() else { continue };
-            let (sequence, count) = (message.sequence(), message.invalidation().count());
+            let sequence = message.sequence();
+            let count = message.invalidation().count();
             let published = self.publish(message).await;
             self.queue.end_attempt();
             match published {
@@ -68,20 +72,25 @@ impl Publisher {
                     self.count(Count::BusPublishFailure, 1);
                     tracing::debug!(%error, sequence, "an invalidation could not be published and will be retried");
                     self.queue.failed(sequence, &error);
-                    if self.engine.strong_count() == 0 {
-                        system_sleep(retry_delay).await;
-                    } else if first_of(self.queue.wait_until_closed(), sleep(&self.clock, retry_delay))
-                        .await
-                        .is_some()
-                    {
-                        // The cache was dropped during the delay: retry the remaining messages at once.
-                        retry_delay = FIRST_RETRY_DELAY;
-                        continue;
-                    }
-                    retry_delay = double(retry_delay).min(MAX_PUBLISH_DELAY);
+                    retry_delay = self.pause_after_failure(retry_delay).await;
                 }
             }
         }
+    }
+
+    /// Waits before the next attempt. Returns the delay for the failure after that.
+    async fn pause_after_failure(&self, retry_delay: Duration) -> Duration {
+        if self.engine.strong_count() == 0 {
+            // The queue of a dropped cache is closed, so the wait below would end at once.
+            system_sleep(retry_delay).await;
+        } else {
+            let closed = first_of(self.queue.wait_until_closed(), sleep(&self.clock, retry_delay)).await;
+            if closed.is_some() {
+                // The cache was dropped during the delay, so its remaining messages are retried at once.
+                return FIRST_RETRY_DELAY;
+            }
+        }
+        double(retry_delay).min(MAX_PUBLISH_DELAY)
     }
 
     /// Returns when the cache was dropped and the bus has accepted nothing for [`SHUTDOWN_TIMEOUT`].
@@ -96,10 +105,12 @@ impl Publisher {
         }
     }
 
+    /// Publishes the number of the last accepted message. After a failure, the next interval tries again.
     async fn publish_position(&self) {
         if let Err(error) = self.publish(self.queue.position()).await {
             tracing::debug!(%error, "the position could not be published and will be retried");
-            // Writes have waited for this call, so its time counts towards their limit.
+            // Writes have waited for this call. The attempt stays open, so that its time counts towards their
+            // limit.
             if self.queue.has_invalidations() {
                 return;
             }
@@ -107,12 +118,17 @@ impl Publisher {
         self.queue.end_attempt();
     }
 
-    /// Cancels a call that hangs, because the next one may get another connection.
+    /// Calls the bus, and begins an attempt that the caller must end. A call that hangs is cancelled, because
+    /// the next one may get another connection.
     async fn publish(&self, message: CacheInvalidationMessage) -> Result<(), Error> {
         self.queue.begin_attempt();
         let published =
             first_of(catch_panics(|| self.bus.publish(message)), system_sleep(2 * STALL_TIMEOUT)).await;
-        published.unwrap_or_else(|| Err(PublishQueue::stalled(2 * STALL_TIMEOUT)))?
+        match published {
+            Some(Ok(answer)) => answer,
+            Some(Err(panicked)) => Err(panicked),
+            None => Err(PublishQueue::stalled(2 * STALL_TIMEOUT)),
+        }
     }
 
     fn count(&self, count: Count, by: u64) {
@@ -142,8 +158,9 @@ impl Pace {
     fn next(&mut self, now: Instant) -> Option<Duration> {
         let due = self.due.map_or(now, |due| due.max(now));
         self.due = Some(due + INTERVAL);
+        // A burst may run ahead of the rate by this many intervals.
         let pause = (due - now).saturating_sub(BURST * INTERVAL);
-        (!pause.is_zero()).then_some(pause)
+        if pause.is_zero() { None } else { Some(pause) }
     }
 }
 

@@ -115,6 +115,7 @@ pub(super) fn encode(cluster: &str, message: &CacheInvalidationMessage) -> Cache
     let mut out = Vec::with_capacity(HEADER + 4 + cluster.len() + message.publisher().len() + texts);
     out.extend_from_slice(&MAGIC);
     out.extend_from_slice(&[FORMAT, kind(invalidation)]);
+    // This is the place of the checksum, which is computed last.
     out.extend_from_slice(&[0; 8]);
     out.extend_from_slice(&message.generation().to_le_bytes());
     out.extend_from_slice(&message.sequence().to_le_bytes());
@@ -155,6 +156,7 @@ fn put_text(out: &mut Vec<u8>, what: &str, text: &str, max: usize) -> CacheResul
     Ok(())
 }
 
+/// Decodes one frame. `Err` says what is wrong with the bytes, as the end of a sentence.
 fn decode(bytes: &[u8]) -> Result<CacheInvalidationFrame, String> {
     if bytes.len() < HEADER {
         return Err(format!("there are {} bytes, but the header alone has {HEADER}", bytes.len()));
@@ -169,7 +171,9 @@ fn decode(bytes: &[u8]) -> Result<CacheInvalidationFrame, String> {
         return Err("the checksum is wrong, so they were damaged".into());
     }
     let number = |at: usize| u64::from_le_bytes(std::array::from_fn(|i| bytes[at + i]));
-    let (kind, generation, sequence) = (bytes[5], number(14), number(22));
+    let kind = bytes[5];
+    let generation = number(CHECKSUM.end);
+    let sequence = number(CHECKSUM.end + 8);
     let mut rest = &bytes[HEADER..];
     let cluster = take_text(&mut rest, "cluster name", MAX_NAME_BYTES)?;
     let publisher = take_text(&mut rest, "node id", MAX_NAME_BYTES)?;
@@ -246,6 +250,7 @@ fn take_invalidation(kind: u8, rest: &mut &[u8]) -> Result<CacheInvalidation, St
     })
 }
 
+/// What the text of a kind is called in an error message.
 fn named(kind: u8) -> &'static str {
     match kind {
         1 | 2 => "key",

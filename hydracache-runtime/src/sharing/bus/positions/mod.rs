@@ -133,7 +133,10 @@ impl Positions {
             self.forget_one();
         }
         let publisher = self.touch(position);
-        if !publisher.advance(position) {
+        let is_known = publisher.advance(position);
+        if !is_known {
+            // The verdict for a new generation has checked the ends of the others. A late message of a
+            // forgotten generation must not end the one that is running.
             if !publisher.forgotten.contains(&position.generation()) {
                 for stream in &mut publisher.streams {
                     stream.ended = true;
@@ -156,6 +159,7 @@ impl Positions {
             listed.insert((position.publisher(), position.generation()));
             missing.add(position, self.last(position).unwrap_or(0), position.sequence());
         }
+        // The bus does not say how far a stream has come that it does not list, so its end may be missing.
         for (name, publisher) in &self.publishers {
             let unlisted = |stream: &Stream| !listed.contains(&(name.as_str(), stream.generation));
             publisher.add_ends(name, unlisted, &mut missing);
@@ -172,7 +176,8 @@ impl Positions {
                 continue;
             }
             let publisher = self.touch(position);
-            if !publisher.advance(position) {
+            let is_known_stream = publisher.advance(position);
+            if !is_known_stream {
                 // Positions do not tell which generation is still running, so none is marked as ended.
                 publisher.begin(position);
             }
@@ -212,10 +217,12 @@ impl Positions {
                 missing.unknown |= publisher.forgot_one;
                 publisher.add_ends(position.publisher_name(), |_| true, missing);
             }
+            // In a full table, an unknown publisher may be a forgotten one.
             None => missing.unknown |= self.is_full(),
         }
     }
 
+    /// The publisher of a position, which is added if it is new, and counts as heard from most recently.
     fn touch(&mut self, position: &CachePosition) -> &mut Publisher {
         self.heard += 1;
         let publisher = self.publishers.entry(position.publisher_name().clone()).or_default();
@@ -223,6 +230,7 @@ impl Positions {
         publisher
     }
 
+    /// Forgets the publisher that was heard from least recently.
     fn forget_one(&mut self) {
         let oldest = self.publishers.iter().min_by_key(|(_, publisher)| publisher.heard);
         if let Some(name) = oldest.map(|(name, _)| name.clone()) {
@@ -241,16 +249,19 @@ impl Publisher {
         let stream = &mut self.streams[at];
         if position.sequence() > stream.last {
             stream.last = position.sequence();
-            // It published again, so it is still running.
+            // The generation has published again, so it is still running.
             stream.ended = false;
         }
+        // The stream with the most recent message goes last.
         self.streams[at..].rotate_left(1);
         true
     }
 
-    /// Adds a stream. If there is no room, it replaces an ended one.
+    /// Adds a stream. If there is no room, it replaces an ended one, or else the one that has been silent for
+    /// longest.
     fn begin(&mut self, position: &CachePosition) {
-        let (generation, last) = (position.generation(), position.sequence());
+        let generation = position.generation();
+        let last = position.sequence();
         self.forgotten.retain(|forgotten| *forgotten != generation);
         if self.streams.is_full() {
             let ended = self.streams.iter().position(|stream| stream.ended);
@@ -279,6 +290,7 @@ struct Missing {
     gaps: SmallVec<[Gap; 2]>,
     /// Other messages may be missing, and it is unknown which ones.
     unknown: bool,
+    /// A gap is longer than [`MAX_REPLAY`].
     too_much: bool,
 }
 

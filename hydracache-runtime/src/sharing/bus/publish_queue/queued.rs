@@ -55,6 +55,7 @@ impl Queued {
         self.message.add(more);
     }
 
+    /// A new ticket that completes when this message is published.
     pub(super) fn ticket(&mut self) -> Ticket {
         // Most callers of a burst do not wait. Their resolvers would only use memory.
         if self.resolvers.last().is_some_and(|(_, last)| !last.has_ticket()) {
