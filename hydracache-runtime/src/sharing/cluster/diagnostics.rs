@@ -92,9 +92,9 @@ impl ClusterDiagnostics {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum ClusterLifecycle {
-    /// It belongs to the cluster.
+    /// The node belongs to the cluster.
     Running,
-    /// It has left, or was removed.
+    /// The node has left, or was removed.
     Stopped,
     /// A newer generation with the same node id has joined instead. Other caches no longer get the
     /// invalidations of this one.

@@ -69,8 +69,9 @@ impl InMemoryClusterDiscovery {
 impl ClusterDiscovery for InMemoryClusterDiscovery {
     async fn announce(&self, candidate: ClusterCandidate) -> CacheResult<()> {
         let mut candidates = self.candidates.lock();
-        let is_older = |known: &ClusterCandidate| known.generation > candidate.generation;
-        if !candidates.get(candidate.node_id()).is_some_and(is_older) {
+        let known = candidates.get(candidate.node_id());
+        let is_outdated = known.is_some_and(|known| known.generation > candidate.generation);
+        if !is_outdated {
             candidates.insert(candidate.node_id().to_owned(), candidate);
         }
         Ok(())

@@ -17,7 +17,7 @@ const KEPT_EVENTS: usize = 256;
 /// The nodes of a running cluster: the part of a [`ClusterControlPlane`](crate::ClusterControlPlane) that
 /// every implementation needs.
 ///
-/// It applies changes, tells subscribers about them, finds the owners of keys and counts these look-ups. A
+/// This applies changes, tells subscribers about them, finds the owners of keys and counts these look-ups. A
 /// control plane owns one, and decides when a change is made.
 ///
 /// ```
@@ -76,7 +76,8 @@ impl ClusterMembership {
     pub fn join(&self, candidate: ClusterCandidate) -> CacheResult<ClusterNode> {
         self.change(ClusterChange::Joined, |nodes, epoch| {
             let joined = nodes.join(epoch, candidate)?;
-            let (node_id, generation) = (joined.node_id().to_owned(), joined.generation());
+            let node_id = joined.node_id().to_owned();
+            let generation = joined.generation();
             nodes.set_ready(epoch, &node_id, generation);
             Ok(nodes.get(&node_id).expect("it has just joined").clone())
         })
@@ -96,20 +97,28 @@ impl ClusterMembership {
         if epoch <= current.epoch() {
             return;
         }
-        let is_in = |nodes: &ClusterNodes, node: &ClusterNode| {
-            nodes.get(node.node_id()).is_some_and(|other| other.generation() == node.generation())
-        };
-        let tell = |change, node: &ClusterNode| {
-            self.events.append(None, ClusterMembershipEvent::new(epoch, change, node.clone()));
-        };
-        // A node that was replaced has not left.
-        let gone = current.all().filter(|node| nodes.get(node.node_id()).is_none());
-        gone.for_each(|node| tell(ClusterChange::Left, node));
-        let new = nodes.all().filter(|node| !is_in(&current, node));
-        new.for_each(|node| tell(ClusterChange::Joined, node));
+        for node in current.all() {
+            // A node that was replaced by a newer generation has not left.
+            if nodes.get(node.node_id()).is_none() {
+                self.record(epoch, ClusterChange::Left, node);
+            }
+        }
+        for node in nodes.all() {
+            let before = current.get(node.node_id());
+            let is_new = before.is_none_or(|before| before.generation() != node.generation());
+            if is_new {
+                self.record(epoch, ClusterChange::Joined, node);
+            }
+        }
         *current = Arc::new(nodes);
         drop(current);
         self.events.wake_readers();
+    }
+
+    /// Adds an event for the subscribers. Call it under the lock of the nodes, so that the events have the
+    /// order of the changes. Wake the readers after that lock is released.
+    fn record(&self, epoch: u64, change: ClusterChange, node: &ClusterNode) {
+        self.events.append(None, ClusterMembershipEvent::new(epoch, change, node.clone()));
     }
 
     /// Makes a change and tells the subscribers, unless it has changed nothing.
@@ -121,9 +130,9 @@ impl ClusterMembership {
         let mut nodes = self.nodes.lock();
         let epoch = nodes.epoch() + 1;
         let node = make(Arc::make_mut(&mut nodes), epoch)?;
-        if nodes.epoch() == epoch {
-            // Under the lock, so that the events have the order of the changes.
-            self.events.append(None, ClusterMembershipEvent::new(epoch, change, node.clone()));
+        let has_changed = nodes.epoch() == epoch;
+        if has_changed {
+            self.record(epoch, change, &node);
         }
         drop(nodes);
         self.events.wake_readers();
@@ -132,7 +141,8 @@ impl ClusterMembership {
 
     /// Finds the member that owns `key`. O(members).
     pub fn owner_for_key(&self, key: impl Into<String>) -> ClusterOwner {
-        let (key, nodes) = (key.into(), self.nodes());
+        let key = key.into();
+        let nodes = self.nodes();
         let owner = nodes.owner(&key).cloned();
         self.resolutions.fetch_add(1, Ordering::Relaxed);
         if owner.is_none() {
@@ -149,7 +159,8 @@ impl ClusterMembership {
 
     /// The counters of [`owner_for_key`](Self::owner_for_key).
     pub fn ownership_diagnostics(&self) -> ClusterOwnershipDiagnostics {
-        // In this order, so that the second number is never higher than the first.
+        // `owner_found` subtracts the two, so `without_owner` must never be the higher one. It is read first,
+        // and the maximum makes up for the relaxed ordering.
         let without_owner = self.without_owner.load(Ordering::Relaxed);
         let resolutions = self.resolutions.load(Ordering::Relaxed).max(without_owner);
         ClusterOwnershipDiagnostics { resolver: RESOLVER, resolutions, without_owner }

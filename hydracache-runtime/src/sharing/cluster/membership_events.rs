@@ -28,9 +28,9 @@ impl ClusterMembershipEvent {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum ClusterChange {
-    /// It has joined. It replaces an older generation with the same node id, if there was one.
+    /// The node has joined. It replaces an older generation with the same node id, if there was one.
     Joined,
-    /// It has left, or was removed.
+    /// The node has left, or was removed.
     Left,
 }
 

@@ -11,6 +11,7 @@
 //! | `membership.rs`, `membership_events.rs` | the nodes of a running cluster, and a stream of their changes |
 //! | `control_plane.rs`, `in_memory.rs` | the trait that admits nodes, and its implementation in this process |
 //! | `loads.rs` | the trait that runs annotated functions at the owners of their keys |
+//! | `slow_owners.rs` | how long a load waits for an owner, and which owners it avoids |
 //! | `discovery.rs` | the trait that finds nodes, and its implementation in this process |
 //! | `peer_fetch.rs` | the trait that reads values from the owner of a key, and its implementation in this process |
 //! | `session.rs`, `fenced_bus.rs` | one cache as a node of a cluster, and its access to the invalidation bus |

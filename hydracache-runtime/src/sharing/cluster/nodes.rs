@@ -154,8 +154,7 @@ impl ClusterNodes {
     /// [`NodeReplaced`](ErrorKind::NodeReplaced) if a node with this id and a higher generation has joined.
     pub fn join(&mut self, epoch: u64, candidate: ClusterCandidate) -> CacheResult<&ClusterNode> {
         let node_id = candidate.node_id().to_owned();
-        let generation = candidate.generation;
-        let generation = generation.unwrap_or_else(|| self.next_generation());
+        let generation = candidate.generation.unwrap_or_else(|| self.next_generation());
         self.check_current(&node_id, generation)?;
         let is_new = self.get(&node_id).is_none_or(|known| known.generation < generation);
         if is_new {
@@ -172,7 +171,8 @@ impl ClusterNodes {
     /// Makes a node ready, so that it owns keys if it is a member. Does nothing if it is ready, has left or
     /// was replaced.
     pub fn set_ready(&mut self, epoch: u64, node_id: &str, generation: ClusterGeneration) {
-        if let Some(node) = self.current(node_id, generation).filter(|node| !node.is_ready) {
+        let Some(node) = self.current(node_id, generation) else { return };
+        if !node.is_ready {
             node.is_ready = true;
             self.epoch = epoch;
         }
@@ -187,18 +187,21 @@ impl ClusterNodes {
         generation: ClusterGeneration,
         loaders: BTreeSet<String>,
     ) {
-        if let Some(node) = self.current(node_id, generation).filter(|node| node.loaders != loaders) {
+        let Some(node) = self.current(node_id, generation) else { return };
+        if node.loaders != loaders {
             node.loaders = loaders;
             self.epoch = epoch;
         }
     }
 
+    /// The node with this id, unless it has another generation.
     fn current(&mut self, node_id: &str, generation: ClusterGeneration) -> Option<&mut ClusterNode> {
         self.nodes.get_mut(node_id).filter(|node| node.generation == generation)
     }
 
     /// Removes a node, and returns it. Does nothing if it has left, or was replaced by a newer generation.
     pub fn leave(&mut self, epoch: u64, node_id: &str, generation: ClusterGeneration) -> Option<ClusterNode> {
+        // A process that was replaced must not remove its successor.
         self.current(node_id, generation)?;
         self.epoch = epoch;
         self.nodes.remove(node_id)

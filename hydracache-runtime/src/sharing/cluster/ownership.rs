@@ -24,6 +24,7 @@ pub trait Rank {
 pub fn owner<'a, M: Rank>(key: &str, members: impl IntoIterator<Item = &'a M>) -> Option<&'a M> {
     let ranked = members.into_iter().filter(|member| member.weight() > 0);
     let ranked = ranked.map(|member| (score(key, member), member));
+    // The name breaks a tie, so that the order of the members does not matter.
     let highest =
         ranked.max_by(|(first, a), (second, b)| first.total_cmp(second).then_with(|| a.name().cmp(b.name())));
     highest.map(|(_, member)| member)

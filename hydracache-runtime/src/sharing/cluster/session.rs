@@ -38,6 +38,7 @@ pub(crate) struct Session {
 #[derive(Debug, Default)]
 struct Joining {
     last_error: Option<Error>,
+    /// `leave` was called, so an admission that comes later must be undone.
     must_leave: bool,
 }
 
@@ -45,7 +46,7 @@ struct Joining {
 #[derive(Debug)]
 pub(crate) struct LeaseOnceJoined {
     pub(crate) session: Arc<Session>,
-    /// That of the cluster, if it has leases.
+    /// The lease of the cluster, if it has leases.
     pub(crate) lease: Option<Arc<dyn ClusterLease>>,
 }
 
@@ -112,8 +113,9 @@ impl Session {
     }
 
     pub(crate) async fn join(&self, candidate: ClusterCandidate) -> CacheResult<()> {
-        // The builder joins once.
-        let _ = self.node.set(self.get_admitted(candidate).await?);
+        let node = self.get_admitted(candidate).await?;
+        // This cannot fail, because the builder joins once.
+        let _ = self.node.set(node);
         Ok(())
     }
 
@@ -152,6 +154,8 @@ impl Session {
         };
         on_admission();
         let _ = self.node.set(node);
+        // `leave` sets the flag and then looks for the node, and this does it in the other order. So at least
+        // one of the two sees the other, and the node leaves.
         let must_leave = self.joining.lock().must_leave;
         if must_leave && let Err(error) = self.leave().await {
             tracing::warn!(%error, "this node was admitted after `leave_cluster`; call that again");
@@ -160,10 +164,11 @@ impl Session {
 
     /// Leaves the cluster. Returns the node, unless it has left before or was replaced.
     pub(crate) async fn leave(&self) -> CacheResult<Option<ClusterNode>> {
-        // A request to join may be on its way.
+        // A request to join may be on its way. `keep_joining` then leaves as soon as it is admitted.
         self.joining.lock().must_leave = true;
         let Some(node) = self.node.get() else { return Ok(None) };
-        // First, so that nobody who trusts the discovery admits the node again.
+        // The node is withdrawn first, so that nobody who trusts the discovery admits it again. It leaves
+        // even if that fails.
         let withdrawn = match &self.discovery {
             Some(discovery) => discovery.withdraw(node.node_id(), node.generation()).await,
             None => Ok(()),
@@ -172,7 +177,10 @@ impl Session {
         withdrawn.map(|()| left)
     }
 
-    /// Read it after the membership, or the process could take itself for its successor.
+    /// The generation that this process has now, which is a newer one if it has joined again by itself.
+    ///
+    /// Call it after reading the membership. Otherwise the membership could show that newer generation first,
+    /// and the process would take itself for replaced.
     fn generation(&self, joined: &ClusterNode) -> ClusterGeneration {
         self.control_plane.own_generation().unwrap_or(joined.generation())
     }
@@ -186,7 +194,8 @@ impl Session {
     }
 
     pub(crate) fn diagnostics(&self) -> Option<ClusterDiagnostics> {
-        let (node, nodes) = (self.node.get()?, self.membership().nodes());
+        let node = self.node.get()?;
+        let nodes = self.membership().nodes();
         let lifecycle = match nodes.get(node.node_id()) {
             None => ClusterLifecycle::Stopped,
             Some(known) if known.generation() == self.generation(node) => ClusterLifecycle::Running,
