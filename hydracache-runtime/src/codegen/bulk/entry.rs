@@ -7,7 +7,7 @@ use crate::base::sync::Arc;
 use crate::cache::HydraCache;
 use crate::codegen::function::{CachedFn, Description, Entries, ValueOf, Values};
 use crate::codegen::reads::locate::{
-    Located, Missed, bypass_key, missed, ops_of, reach, refreshed, warn_of, with,
+    Located, Missed, Reached, bypass_key, missed, ops_of, reach, refreshed, warn_of, with,
 };
 use crate::codegen::reads::lookup::{decline, declined_has_key};
 use crate::entry::options::CacheOptions;
@@ -20,6 +20,9 @@ use crate::load::batching::Address;
 use crate::load::{Absence, Bypass, Miss, ReadAction, decide, look_up};
 use crate::problem::ProblemKind;
 
+/// Stands in [`KeyEntry::at`] for a key that needs no load, such as a hit.
+const NO_LOAD: Missed = Missed::Bypass(None);
+
 /// What a bulk call wants to know of an entry.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Look {
@@ -27,16 +30,17 @@ pub enum Look {
     Fresh,
     /// Whatever the load policy of the function allows.
     InWindows,
-    /// What a load needs.
+    /// Only what a load needs. The store is not asked.
     Skip,
-    /// The same for a `refresh`.
+    /// What the load of a `refresh` needs. The store is not asked.
     Refresh,
     /// Its address. Nothing is counted or tracked.
     Address,
 }
 
 impl Look {
-    /// For a call that uses the cache only if `holds` is true.
+    /// The look for a call that uses the cache only if `holds` is true. Any other call must not get a hit,
+    /// but may still ask for an address.
     #[must_use]
     pub fn when(self, holds: bool) -> Self {
         if holds || self == Self::Address { self } else { Self::Skip }
@@ -69,7 +73,9 @@ pub struct BulkEntry<V, Mode> {
 pub(super) struct KeyEntry {
     pub(super) values: Values,
     pub(super) found: Found,
+    /// How the key is loaded, if it has no value or one that is due.
     pub(super) at: Missed,
+    /// Empty unless the key must be loaded by this call.
     pub(super) options: CacheOptions,
 }
 
@@ -114,12 +120,15 @@ impl<F: CachedFn> Entries<'_, F> {
         let mut written = values.site.stem.begin_key();
         let has_key =
             !self.declined || (look != Look::Address && declined_has_key(values.site, look == Look::Refresh));
+        // A key that may be one number is first written without its text. If it turns out to be something
+        // else, a second turn writes it again.
         let mut lacks_key = has_key;
         while lacks_key {
             write_key(of_key, &mut written);
             lacks_key = written.lacks_text();
         }
         let mut key = KeyEntry::find(values, self.cache, look, self.declined, has_key.then_some(&written));
+        // As in a call of one key, a hit does not pay for the tags and the other options.
         if look != Look::Address && matches!(key.found, Found::Nothing) {
             key.options = options();
         }
@@ -136,7 +145,7 @@ impl<V, Mode> BulkEntry<V, Mode> {
 }
 
 impl KeyEntry {
-    /// `written` is `None` only for a call that is `declined`.
+    /// Takes a `look` at the entry of a key. `written` is `None` only for a call that is `declined`.
     fn find(
         values: Values,
         cache: Option<&HydraCache>,
@@ -147,26 +156,11 @@ impl KeyEntry {
         let site = values.site;
         let written = written.map(|written| CallKey::new(written, &site.stem));
         let written = written.as_ref();
-        let (found, at) = match written.filter(|_| !declined) {
-            None => (
-                Found::Nothing,
-                if look == Look::Address {
-                    Err(None)
-                } else {
-                    decline(site, cache, written, look == Look::Refresh)
-                },
-            ),
-            Some(written) if look == Look::Address => {
-                (address(site, cache, written).map_or(Found::Nothing, Found::Address), Err(None))
-            }
-            Some(written) if look == Look::Refresh => (Found::Nothing, refreshed(site, cache, written)),
-            Some(written) => with(site, cache, |function| match reach(site, function, written) {
-                Err(bypass) => (Found::Nothing, Err(bypass)),
-                Ok((function, key)) if look == Look::Skip => {
-                    (Found::Nothing, Ok(missed(&function, key, written, None)))
-                }
-                Ok((function, key)) => ask_store(&values, &function, key, written, look == Look::InWindows),
-            }),
+        let (found, at) = match written {
+            Some(written) if !declined => look_at(&values, cache, look, written),
+            // A declined key has no address, and asking for one counts no bypass.
+            _ if look == Look::Address => (Found::Nothing, NO_LOAD),
+            _ => (Found::Nothing, decline(site, cache, written, look == Look::Refresh)),
         };
         Self { values, found, at, options: CacheOptions::new() }
     }
@@ -174,8 +168,8 @@ impl KeyEntry {
     /// The entry for a call that does not use the cache. A `refresh` still ends the stored value.
     pub(super) fn bypassed(self, is_refresh: bool) -> Self {
         let at = match self.at {
-            Ok(miss) => Err(bypass_of(&miss, self.values.site, is_refresh)),
-            bypass @ Err(_) => bypass,
+            Missed::Load(miss) => Missed::Bypass(bypass_of(&miss, self.values.site, is_refresh)),
+            bypass @ Missed::Bypass(_) => bypass,
         };
         Self { at, found: Found::Nothing, ..self }
     }
@@ -184,17 +178,46 @@ impl KeyEntry {
         if let Found::Address(address) = self.found { Some(address) } else { None }
     }
 
-    /// Stores a value that the function returned for a key that was not requested.
+    /// Stores a value that the function returned for a key that was not requested. Returns whether it was
+    /// stored.
     pub(super) fn fill(self, value: Unfinished, read_stamp: ReadStamp) -> CacheResult<bool> {
-        let Ok(at) = &self.at else { return Ok(false) };
-        let (ops, key) = (ops_of(&at.claim, self.values.site), at.claim.key.as_str());
+        let Missed::Load(at) = &self.at else { return Ok(false) };
+        let ops = ops_of(&at.claim, self.values.site);
+        let key = at.claim.key.as_str();
         match self.values.with_value(self.options.tags(at.case_variants()), value.value()) {
             Some(options) => ops.fill_found(key, read_stamp, value, &options),
+            // The new value must not be stored, but it makes the stored one outdated.
             None => ops.refuse_found(key, read_stamp),
         }
     }
 }
 
+/// The look of a call that may use the cache.
+fn look_at(
+    values: &Values,
+    cache: Option<&HydraCache>,
+    look: Look,
+    written: &CallKey<'_>,
+) -> (Found, Missed) {
+    let site = values.site;
+    match look {
+        Look::Address => (address(site, cache, written).map_or(Found::Nothing, Found::Address), NO_LOAD),
+        Look::Refresh => (Found::Nothing, refreshed(site, cache, written)),
+        Look::Fresh | Look::InWindows | Look::Skip => {
+            with(site, cache, |function| match reach(site, function, written) {
+                Reached::Bypass(record) => (Found::Nothing, Missed::Bypass(record)),
+                Reached::Key(function, key) if look == Look::Skip => {
+                    (Found::Nothing, Missed::Load(missed(&function, key, written, None)))
+                }
+                Reached::Key(function, key) => {
+                    ask_store(values, &function, key, written, look == Look::InWindows)
+                }
+            })
+        }
+    }
+}
+
+/// Counts a bypass in place of the load of a key, and begins its record if one is needed.
 fn bypass_of(miss: &Miss, site: &'static CallSite, is_refresh: bool) -> Option<Box<Bypass>> {
     let ops = ops_of(&miss.claim, site);
     let key = Some(miss.claim.key.as_str());
@@ -205,18 +228,20 @@ fn bypass_of(miss: &Miss, site: &'static CallSite, is_refresh: bool) -> Option<B
     Some(Bypass::of_refresh(bypass_key(&ops, key, miss.case_variants()), &ops, key))
 }
 
-/// Also for a function that is switched off.
+/// The cache and the stored key of an entry, also for a function that is switched off. A call in a
+/// transaction has none, and neither has a key that is too long.
 fn address(site: &'static CallSite, cache: Option<&HydraCache>, written: &CallKey<'_>) -> Option<Address> {
     if let Through::Transaction(_) = written.through() {
         return None;
     }
     with(site, cache, |function| {
         let engine = function?.engine;
-        Some(Address { key: engine.key(written.stored().ok()?).to_owned(), engine: engine.clone() })
+        let key = written.stored().ok()?;
+        Some(Address { key: engine.key(key).to_owned(), engine: engine.clone() })
     })
 }
 
-/// A hit gets no claim, unless it is due for a refresh.
+/// Looks up the entry, and decides what to do with it. A hit gets no claim, unless it is due for a refresh.
 fn ask_store(
     values: &Values,
     function: &Located<'_>,
@@ -224,18 +249,22 @@ fn ask_store(
     written: &CallKey<'_>,
     in_windows: bool,
 ) -> (Found, Missed) {
-    let (ops, policy) = (function.ops(), in_windows.then(|| function.state.load_policy(values.site)));
+    let ops = function.ops();
+    let policy = if in_windows { Some(function.state.load_policy(values.site)) } else { None };
     let lookup = look_up(&ops, key, policy);
     let missed = || missed(function, key, written, lookup.absent_since());
-    let background = || values.may_refresh();
-    match decide(&ops, key, &lookup, values.format, policy, |_| true, background) {
-        ReadAction::Value { entry, refreshes: true, .. } => (Found::Due(entry.clone()), Ok(missed())),
-        ReadAction::Value { .. } => (lookup.into_entry().map_or(Found::Nothing, Found::Value), Err(None)),
+    match decide(&ops, key, &lookup, values.format, policy, |_| true, || values.may_refresh()) {
+        ReadAction::Value { entry, refreshes: true, .. } => {
+            (Found::Due(entry.clone()), Missed::Load(missed()))
+        }
+        ReadAction::Value { .. } => (lookup.into_entry().map_or(Found::Nothing, Found::Value), NO_LOAD),
+        // A key that the function has left out is cached in the form of an error. Other errors are misses.
         ReadAction::Error(shared, entry) if shared.is::<Absence>() => {
             ops.hit(key, entry);
-            (Found::Absence, Err(None))
+            (Found::Absence, NO_LOAD)
         }
-        ReadAction::Check(entry) => (Found::Nothing, Ok(missed().checking(entry))),
-        _ => (Found::Nothing, Ok(missed())),
+        // The audit needs the loader to check this hit, and only a miss gets that.
+        ReadAction::Check(entry) => (Found::Nothing, Missed::Load(missed().checking(entry))),
+        _ => (Found::Nothing, Missed::Load(missed())),
     }
 }

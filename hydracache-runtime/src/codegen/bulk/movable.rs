@@ -19,7 +19,8 @@ pub fn stays<K>(_: &[K]) -> Option<MovableQuery> {
 }
 
 impl Outlives {
-    /// The query of a batch.
+    /// Starts the query of a batch, in a form that another caller can go on with. The query returns `None`
+    /// for an error of the body.
     #[allow(clippy::unnecessary_wraps, reason = "as for `InPlace`")]
     pub fn query<R: Returned<Value: 'static> + 'static, Fut>(
         self,
@@ -41,6 +42,7 @@ impl InPlace {
     }
 }
 
+/// Starts the movable queries of one call, and reads their rows.
 pub(super) struct Movable<'a, K, V, F, S> {
     pub(super) site: &'static CallSite,
     pub(super) reason: Reason,
@@ -55,11 +57,14 @@ where
     S: Fn(&[K]) -> Option<MovableQuery>,
 {
     fn start(&self, keys: &[K]) -> Option<MovableQuery> {
-        (self.start)(keys).inspect(|_| count_query(self.site, keys.len(), self.reason))
+        let query = (self.start)(keys)?;
+        count_query(self.site, keys.len(), self.reason);
+        Some(query)
     }
 
     fn rows(&self, returned: Box<dyn Any>) -> Option<Values<K, V>> {
-        let rows = self.form.split(*returned.downcast().ok()?);
-        Some(self.check.admit(rows)?.into_iter().collect())
+        let all = *returned.downcast().ok()?;
+        let rows = self.check.admit(self.form.split(all))?;
+        Some(rows.into_iter().collect())
     }
 }

@@ -42,6 +42,7 @@ impl<K: BulkArgument, V> RowCheck<K, V> {
         Self { site, state: Some(PlainMutex::new(state)) }
     }
 
+    /// Whether the call runs without the cache, because the function has had several rows for a key.
     pub(super) fn bypasses(&self) -> bool {
         self.state.as_ref().is_some_and(|state| matches!(*state.lock(), State::Bypassing(_)))
     }
@@ -51,6 +52,7 @@ impl<K: BulkArgument, V> RowCheck<K, V> {
     pub(super) fn admit(&self, rows: Vec<(K, V)>) -> Option<Vec<(K, V)>> {
         let Some(state) = &self.state else { return Some(rows) };
         if self.bypasses() {
+            // The rows reach the caller through `take_rows`, past the cache.
             *state.lock() = State::Bypassing(rows);
             // Without values, a loader around the call depends on every tag that a value could have added.
             return Some(Vec::new());
@@ -69,7 +71,7 @@ impl<K: BulkArgument, V> RowCheck<K, V> {
         Watch { check: self, load }
     }
 
-    /// Call it before the call starts again.
+    /// Makes the call bypass the cache in its second turn, after its first load was given up.
     pub(super) fn begin_bypass(&self) {
         if let Some(state) = &self.state {
             *state.lock() = State::Bypassing(Vec::new());
@@ -111,8 +113,13 @@ fn has_several_rows(site: &'static CallSite) -> bool {
     with_function(site, |state| state.is_some_and(FunctionState::has_several_rows))
 }
 
+/// Makes all later calls of the function bypass the cache, and reports that as a problem.
 #[cold]
 fn report(site: &'static CallSite) {
-    with_function(site, |state| state.map(FunctionState::record_several_rows));
+    with_function(site, |state| {
+        if let Some(state) = state {
+            state.record_several_rows();
+        }
+    });
     warn_of(site, ProblemKind::SeveralRows, &"`by` has given several rows the same key");
 }

@@ -42,7 +42,10 @@ impl<F: CachedFn> Entries<'_, F> {
         self.find_in_hot_cache::<true>(write_key)
     }
 
-    /// The stack of WebAssembly cannot grow, so the buffer of the key must not stay there during a recursion.
+    /// The whole of a thread-local hit. With `WINDOWS`, the load policy decides what a hit is.
+    ///
+    /// WebAssembly does not inline this function. Its stack cannot grow, so the buffer of the key must not
+    /// stay there during a recursion.
     #[cfg_attr(target_family = "wasm", inline(never))]
     #[cfg_attr(not(target_family = "wasm"), inline(always))]
     fn find_in_hot_cache<const WINDOWS: bool>(
@@ -50,6 +53,7 @@ impl<F: CachedFn> Entries<'_, F> {
         write_key: impl FnOnce(&mut KeyBuf),
     ) -> Option<OutputOf<F>> {
         let Values { site, format, .. } = self.function.describe().values;
+        // Only the look-up in the store counts a bypass, and takes the request of `fetch` or `refresh`.
         if self.declined || Request::is_pending() {
             return None;
         }
@@ -67,13 +71,14 @@ impl<F: CachedFn> Entries<'_, F> {
     }
 }
 
-/// The entry of a call, which it may or may not return.
+/// The entry that was found for a call. [`hit`](Self::hit) decides whether the call may return it.
 struct Candidate<'a> {
     held: Held<'a>,
     state: &'a FunctionState,
     engine: &'a Arc<Engine>,
 }
 
+/// Where a candidate was found.
 enum Held<'a> {
     InSlot(HotSlot<'a>),
     InStore(Arc<Entry>),
@@ -89,6 +94,8 @@ struct Hit<'a> {
 
 // A debug build would compile an inlined method again for each function.
 impl<'a> Candidate<'a> {
+    /// Looks in the thread-local cache, and for a key that is one number also in the store. `cache` is that
+    /// of `cache = expression`.
     #[cfg_attr(debug_assertions, inline)]
     #[cfg_attr(not(debug_assertions), inline(always))]
     fn find(
@@ -97,7 +104,10 @@ impl<'a> Candidate<'a> {
         cache: Option<&'a HydraCache>,
         key: &KeyBuf,
     ) -> Option<Self> {
-        let state = function.state().filter(|state| !state.is_bypassed())?;
+        let state = function.state()?;
+        if state.is_bypassed() {
+            return None;
+        }
         let engine = &cache.or(state.cache.as_ref())?.engine;
         let slot = match key.compact().short() {
             Some(key) => engine.memory.hot_caches.find(state.space, KeyHead::parts_of(key)),
@@ -105,28 +115,39 @@ impl<'a> Candidate<'a> {
         };
         let held = match slot {
             Some(slot) => Held::InSlot(slot),
-            None => Held::InStore(find_in_store(engine, state.space, site, format, key.only_number()?)?),
+            None => {
+                // The store needs the text of any other key, and that is not written here.
+                let number = key.only_number()?;
+                Held::InStore(find_in_store(engine, state.space, site, format, number)?)
+            }
         };
         Some(Self { held, state, engine })
     }
 
+    /// The entry, if the engine allows a hit without a look-up in the store.
     #[cfg_attr(debug_assertions, inline)]
     #[cfg_attr(not(debug_assertions), inline(always))]
     fn hit(&mut self, site: &'static CallSite, in_windows: bool) -> Option<Hit<'_>> {
-        let (state, engine) = (self.state, self.engine);
+        let state = self.state;
+        let engine = self.engine;
         let (entry, in_slot) = match &mut self.held {
-            Held::InSlot(slot) => slot.entry().map(|found| (found.entry, Some(found)))?,
+            Held::InSlot(slot) => {
+                let found = slot.entry()?;
+                (found.entry, Some(found))
+            }
             Held::InStore(entry) => (&**entry, None),
         };
+        // The hash tells the engine whether the key is watched. `find_in_store` has asked that already.
         let least_hash = || in_slot.as_ref().map_or(u64::MAX, HotEntry::least_hash);
-        let is_hit =
-            engine
-                .is_hot_hit(entry, least_hash, in_windows.then(|| state.load_policy(site)), || site.prefix());
+        let policy = if in_windows { Some(state.load_policy(site)) } else { None };
+        let is_hit = engine.is_hot_hit(entry, least_hash, policy, || site.prefix());
         is_hit.then_some(Hit { entry, in_slot, state, engine })
     }
 }
 
 impl Hit<'_> {
+    /// Counts the hit for the entry, the function and the cache. The age in the result is zero unless the
+    /// caller `needs_age`, which spares other hits the clock.
     #[cfg_attr(debug_assertions, inline)]
     #[cfg_attr(not(debug_assertions), inline(always))]
     fn count(&mut self, is_in_other_cache: bool, needs_age: bool) -> Origin {
@@ -146,7 +167,7 @@ impl Hit<'_> {
     }
 }
 
-/// The entry of a number that the thread-local cache lacks. It is offered to that cache.
+/// Finds the entry of a number that the thread-local cache lacks, and offers the entry to that cache.
 #[inline(never)]
 fn find_in_store(
     engine: &Engine,
@@ -157,15 +178,16 @@ fn find_in_store(
 ) -> Option<Arc<Entry>> {
     let key = site.stem.with(number)?;
     let key = engine.key(Key::Number(&key));
-    let entry = engine
-        .memory
-        .peek_marking(key)
-        .filter(|entry| suits(entry, format) && !engine.is_watched(key.hash()))?;
+    let entry = engine.memory.peek_marking(key)?;
+    // The hit of a watched key must be announced, which only the usual look-up does.
+    if !suits(&entry, format) || engine.is_watched(key.hash()) {
+        return None;
+    }
     engine.memory.hot_caches.offer(space, KeyParts::of_number(number), key.hash(), &entry);
     Some(entry)
 }
 
-/// Not inlined, so that the code of the function stays short.
+/// Finds the slot of a long key. Not inlined, so that the code of each cached function stays short.
 #[inline(never)]
 fn find_long<'e>(engine: &'e Engine, space: KeySpace, key: &CompactKey) -> Option<HotSlot<'e>> {
     engine.memory.hot_caches.find(space, key.parts())
@@ -190,7 +212,8 @@ pub(in crate::codegen) fn offer(
     }
 }
 
-/// The hits of this file do not ask whether an entry without a namespace was cleared, and decode nothing.
+/// Whether the hits of this file can return the entry. They do not ask whether an entry without a namespace
+/// was cleared, and they decode nothing.
 #[inline]
 fn suits(entry: &Entry, format: &Format) -> bool {
     entry.tags.have_namespace() && entry.stored.has_in_entry(format)

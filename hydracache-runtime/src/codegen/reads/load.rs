@@ -57,8 +57,8 @@ impl<F: CachedFn, R> Load<F, R> {
     #[must_use]
     pub fn at_owner(mut self, write: impl FnOnce(&mut ArgumentsToSend)) -> Self {
         let Pending { values, miss, request } = &mut self.pending;
-        // A refresh wants a new value.
-        if let Ok(missed) = miss
+        // A refresh wants a new value, and the owner might answer from its cache.
+        if let Missed::Load(missed) = miss
             && *request != Some(Request::Refresh)
         {
             Request::report_key(*request, missed.claim.key.as_key());
@@ -82,7 +82,7 @@ impl<F: CachedFn, R> Load<F, R> {
     /// background. The load is cancelled if that gives another key.
     #[must_use]
     pub fn keyed_by(mut self, write_key: impl Fn(&mut KeyBuf) + Send + 'static) -> Self {
-        if let Ok(miss) = &mut self.pending.miss {
+        if let Missed::Load(miss) = &mut self.pending.miss {
             miss.keyed_by(write_key);
         }
         self
@@ -157,12 +157,14 @@ impl InPlace {
     }
 }
 
+/// What the driver of a load needs to take the return value of a function apart, and to build one.
 #[inline]
 pub(in crate::codegen) fn returns<R: Returned>(
     description: Description<R>,
     request: Option<Request>,
 ) -> Returns<R::Output, R::Value, R::Error, R::Output> {
-    let (format, errors) = (description.format, description.error_cloner);
+    let format = description.format;
+    let errors = description.error_cloner;
     Returns { split: split::<R>, join: R::join, format, errors, report: Request::reporter(request) }
 }
 
@@ -178,13 +180,18 @@ pub(in crate::codegen) struct Pending {
 }
 
 impl Pending {
+    /// A place for what the audit wants to know of the arguments. `None` if the call is not audited.
     #[inline]
     fn audited_call(&self) -> Option<AuditedCall> {
-        self.miss.as_ref().ok()?.audited_call(self.values.site)
+        match &self.miss {
+            Missed::Load(miss) => miss.audited_call(self.values.site),
+            Missed::Bypass(_) => None,
+        }
     }
 
+    /// Moves the described arguments into the miss, which carries them to the audit.
     fn keep_arguments(&mut self, call: &mut AuditedCall) {
-        if let Ok(miss) = &mut self.miss {
+        if let Missed::Load(miss) = &mut self.miss {
             miss.extras().told =
                 Some(AuditArguments::for_call(self.values.compare, std::mem::take(&mut call.arguments)));
         }
@@ -194,38 +201,53 @@ impl Pending {
         let mode =
             if self.request == Some(Request::Refresh) { LoadMode::ForceReload } else { LoadMode::Shared };
         match self.values.call(self.miss, &mut options, mode) {
-            Ok(call) => Run::miss(call, execution),
-            Err(bypassed) => Run::bypass(bypassed, execution),
+            Prepared::Load(call) => Run::miss(call, execution),
+            Prepared::Bypass(bypassed) => Run::bypass(bypassed, execution),
         }
     }
 }
 
+/// How a call goes on once its options are known.
+pub(in crate::codegen) enum Prepared {
+    /// The call loads its key for the cache, or waits for the load of another caller.
+    Load(Call),
+    /// The call runs the body without the cache.
+    Bypass(Bypassed),
+}
+
 impl Values {
-    /// The load of a key that was missed. `Err` if the call bypasses the cache.
+    /// Completes the `options` of a call that has found no value, and prepares its load. A call with invalid
+    /// options bypasses the cache, because its return type may have no room for that error.
     #[inline]
     pub(in crate::codegen) fn call(
         &self,
         miss: Missed,
         options: &mut CacheOptions,
         mode: LoadMode,
-    ) -> Result<Call, Bypassed> {
+    ) -> Prepared {
+        // A check of the audit unwinds here if this function has `audit = false`. A bypass would run the
+        // body too, so this comes first.
         before_body(self.site);
         let mut miss = match miss {
-            Ok(miss) => miss,
-            Err(None) => return Err(Bypassed(None)),
-            Err(bypass) => {
+            Missed::Load(miss) => miss,
+            // Without a record, nobody needs the options.
+            Missed::Bypass(None) => return Prepared::Bypass(Bypassed(None)),
+            Missed::Bypass(record) => {
                 self.configure(options);
-                return Err(self.bypassed(bypass, options));
+                return Prepared::Bypass(self.bypassed(record, options));
             }
         };
         if let Some(tag) = miss.case_variants() {
             options.tags.push(Tag::from(tag));
         }
-        let (policy, Self { site, format, compare, .. }) = (self.configure(options), *self);
+        let policy = self.configure(options);
+        let Self { site, format, compare, .. } = *self;
+        // The audit must know how to compare, even if the call has not described any arguments.
         if compare.is_some() && miss.claim.engine.checker().is_some() {
             miss.extras().told.get_or_insert_with(|| AuditArguments::for_call(compare, Arguments::default()));
         }
-        if !format.may_be_encoded() && !site.says_memory_only() && miss.claim.engine.uses_second_tier() {
+        let lacks_serde = !format.may_be_encoded() && !site.says_memory_only();
+        if lacks_serde && miss.claim.engine.uses_second_tier() {
             miss.claim.report_problem(
                 ProblemKind::NoSerde,
                 &format_args!(
@@ -234,27 +256,34 @@ impl Values {
                 ),
             );
         }
-        let (version, value_hook) = (site.version(), self.value_hook(options));
+        let version = site.version();
+        let value_hook = self.value_hook(options);
         let request = load::Request { function: Some(site), version, format, value_hook, mode };
-        Call::new(miss, (options, &[]), &policy, request)
-            .map_err(|invalid| self.bypassed(bypass_invalid(site, &invalid.0, mode, &invalid.1), options))
+        match Call::new(miss, (options, &[]), &policy, request) {
+            Ok(call) => Prepared::Load(call),
+            Err(invalid) => {
+                let (claim, error) = &*invalid;
+                Prepared::Bypass(self.bypassed(bypass_invalid(site, claim, mode, error), options))
+            }
+        }
     }
 
+    /// Gives the record of a bypass the tags and the expiry that an entry would have. A loader around the
+    /// call then depends on the same things as after a load.
     #[cold]
     fn bypassed(&self, mut bypass: Option<Box<Bypass>>, options: &CacheOptions) -> Bypassed {
         let hook = self.value_hook(options);
         if let Some(bypass) = &mut bypass {
-            bypass.add_options(
-                options,
-                self.site.has_tags_of_value() || hook.as_ref().is_some_and(ValueHook::adds_tags),
-            );
+            let has_tags_of_value =
+                self.site.has_tags_of_value() || hook.as_ref().is_some_and(ValueHook::adds_tags);
+            bypass.add_options(options, has_tags_of_value);
             bypass.add_tag_of_error(hook.as_ref());
         }
         Bypassed(bypass.map(|bypass| (bypass, hook)))
     }
 }
 
-/// A call whose options are invalid runs without the cache.
+/// Reports the invalid options of a call, and begins its bypass. A `refresh` still ends the stored value.
 #[cold]
 fn bypass_invalid(
     site: &'static CallSite,

@@ -26,12 +26,26 @@ use crate::sharing::session;
 /// The log filters of users name this.
 const LOG_TARGET: &str = "hydracache_runtime::codegen::locate";
 
-/// What a load needs after a look-up found nothing. `Err` if the call runs without the cache.
-pub(in crate::codegen) type Missed = Result<Miss, Option<Box<Bypass>>>;
+/// How a call goes on after its look-up has returned no value.
+#[derive(Debug)]
+pub(in crate::codegen) enum Missed {
+    /// The call loads its key for the cache.
+    Load(Miss),
+    /// The call runs the body without the cache. It has a record only if a loader or a write around the call
+    /// needs one, or if it is a `refresh`.
+    Bypass(Option<Box<Bypass>>),
+}
+
+/// Whether a call gets as far as its key in a cache.
+pub(in crate::codegen) enum Reached<'a, 'k> {
+    Key(Located<'a>, KeyRef<'k>),
+    /// See [`Missed::Bypass`].
+    Bypass(Option<Box<Bypass>>),
+}
 
 impl Miss {
-    /// Finds the owner of the key, if the cache belongs to a cluster. With a second tier, that one shares the
-    /// loads.
+    /// Prepares the same call at the owner of the key, if that is another node of a cluster. `write` adds the
+    /// arguments. If they cannot be sent, the problem is reported and the call loads here.
     pub(in crate::codegen) fn find_owner(
         &mut self,
         site: &'static CallSite,
@@ -41,6 +55,7 @@ impl Miss {
         let Some(loads) = session(engine).and_then(Session::loads) else { return };
         let stays_here =
             site.has_name_collision() || Overrides::of_key(engine.id(), key.as_str()).memory_only;
+        // A second tier shares the loads by itself. A call that came from another node is not passed on.
         if engine.has_second_tier() || engine.validity.is_off() || TaskScope::answers_peer() || stays_here {
             return;
         }
@@ -56,6 +71,7 @@ impl Miss {
         }
     }
 
+    /// A place for what the audit wants to know of the arguments. `None` if the call is not audited.
     #[inline]
     pub(in crate::codegen) fn audited_call(&self, site: &CallSite) -> Option<AuditedCall> {
         let auditor = auditor(&self.claim.engine)?;
@@ -64,6 +80,7 @@ impl Miss {
         }
         Some(AuditedCall {
             arguments: Arguments::default(),
+            // Only a test repeats calls after a write, which needs copies of their arguments.
             keeps: auditor.is_test() && !auditor.settings.only_hits,
         })
     }
@@ -81,7 +98,8 @@ impl Miss {
 }
 
 pub(in crate::codegen) fn ops_of<'a>(claim: &'a Claim, site: &'static CallSite) -> KeyOps<'a> {
-    let (engine, counters) = (&claim.engine, claim.counters.as_ref());
+    let engine = &claim.engine;
+    let counters = claim.counters.as_ref();
     KeyOps { engine, counters, namespace: Namespace::Of(site), version: site.version() }
 }
 
@@ -105,7 +123,8 @@ impl Located<'_> {
     }
 }
 
-/// Calls `work` with the cache of a function, or with `None` if the runtime has no cache for it.
+/// Calls `work` with the cache of a function, or with `None` if the runtime has no cache for it. `cache` is
+/// that of `cache = expression`.
 #[inline]
 pub(in crate::codegen) fn with<R>(
     site: &'static CallSite,
@@ -115,6 +134,7 @@ pub(in crate::codegen) fn with<R>(
     with_function(site, |state| {
         let Some(state) = state else { return work(None) };
         let Some(chosen) = cache.or(state.cache.as_ref()) else { return work(None) };
+        // The runtime learns of such a cache only here. The invalidation of a tag must reach it too.
         if cache.is_some()
             && let Some(all) = &state.expression_caches
         {
@@ -125,38 +145,43 @@ pub(in crate::codegen) fn with<R>(
     })
 }
 
+/// Tells the cache of `cache = expression` how long the function keeps its expired values.
 pub(in crate::codegen) fn announce_stale_window(site: &'static CallSite, cache: &HydraCache) {
-    with_function(site, |state| state.map(|state| state.announce_stale_window(&cache.engine, site)));
+    with_function(site, |state| {
+        if let Some(state) = state {
+            state.announce_stale_window(&cache.engine, site);
+        }
+    });
 }
 
-/// The cache and the key of a call. Without a cache, with a key that is too long, or if an operator asked for
-/// it, the call bypasses the cache and is counted as such.
+/// The cache and the key of a call. The call bypasses the cache instead if there is none, if an operator has
+/// switched the function off, if the key has the type of a transaction, or if the key is too long.
 #[allow(clippy::inline_always, reason = "its result is large, and each hit in the store calls it")]
 #[inline(always)]
 pub(in crate::codegen) fn reach<'a, 'k>(
     site: &'static CallSite,
     function: Option<Located<'a>>,
     written: &'k CallKey<'_>,
-) -> Result<(Located<'a>, KeyRef<'k>), Option<Box<Bypass>>> {
+) -> Reached<'a, 'k> {
     let Some(function) = function else {
         bypass_without_cache(site);
-        return Err(None);
+        return Reached::Bypass(None);
     };
     if function.state.is_bypassed() {
-        return Err(bypass(&function, Some(written)));
+        return Reached::Bypass(bypass(&function, Some(written)));
     }
     if let Through::Transaction(name) = written.through() {
         report_undecided(site, name);
-        return Err(bypass(&function, None));
+        return Reached::Bypass(bypass(&function, None));
     }
     match written.stored() {
         Ok(key) => {
             let key = function.engine.key(key);
-            Ok((function, key))
+            Reached::Key(function, key)
         }
         Err(error) => {
             function.ops().report_problem(ProblemKind::Bypassed, &error);
-            Err(Bypass::begin(&function.ops(), None, None))
+            Reached::Bypass(Bypass::begin(&function.ops(), None, None))
         }
     }
 }
@@ -169,11 +194,18 @@ pub(in crate::codegen) fn refreshed(
     written: &CallKey<'_>,
 ) -> Missed {
     with(site, cache, |function| match function {
-        Some(function) if function.state.is_bypassed() => Err(bypass_refresh(&function, Some(written))),
-        _ => reach(site, function, written).map(|(function, key)| missed(&function, key, written, None)),
+        // The function is switched off here, but other processes would go on using the old value.
+        Some(function) if function.state.is_bypassed() => {
+            Missed::Bypass(bypass_refresh(&function, Some(written)))
+        }
+        _ => match reach(site, function, written) {
+            Reached::Key(function, key) => Missed::Load(missed(&function, key, written, None)),
+            Reached::Bypass(record) => Missed::Bypass(record),
+        },
     })
 }
 
+/// Collects what the load of a key needs. `absent_since` is from the look-up, if there was one.
 #[inline(never)]
 pub(in crate::codegen) fn missed(
     function: &Located<'_>,
@@ -192,17 +224,21 @@ pub(in crate::codegen) fn missed(
     miss
 }
 
+/// Counts a bypass, and begins its record if one is needed. Without a key, the record stands for any key of
+/// the function.
 #[cold]
 pub(in crate::codegen) fn bypass(function: &Located<'_>, key: Option<&CallKey<'_>>) -> Option<Box<Bypass>> {
-    bypass_key(
-        &function.ops(),
-        // A write on the pool names another key than that of a connection.
-        key.filter(|key| key.through() == Through::Pool).and_then(|key| key.stored().ok()).map(Key::as_str),
-        key.and_then(CallKey::tag_of_case_variants).as_deref(),
-    )
+    let text = match key {
+        Some(key) if key.through() == Through::Pool => key.stored().ok().map(Key::as_str),
+        // The key of a call on a connection is of no use: a write on the pool names another one.
+        _ => None,
+    };
+    let case_variants = key.and_then(CallKey::tag_of_case_variants);
+    bypass_key(&function.ops(), text, case_variants.as_deref())
 }
 
-/// The same for a `refresh`. Without a key, any entry of the function may be the outdated one.
+/// Like [`bypass`], for a `refresh`, which must still end the stored value. Without a key, any entry of the
+/// function may be the outdated one.
 #[cold]
 pub(in crate::codegen) fn bypass_refresh(
     function: &Located<'_>,
@@ -215,6 +251,7 @@ pub(in crate::codegen) fn bypass_refresh(
     Some(Bypass::of_refresh(begun, &function.ops(), key.map(Key::as_str)))
 }
 
+/// Like [`bypass`], with the text of the key and the tag that it shares with its case variants.
 #[cold]
 pub(in crate::codegen) fn bypass_key(
     ops: &KeyOps<'_>,
@@ -232,18 +269,25 @@ pub(in crate::codegen) fn report_undecided(site: &'static CallSite, name: &str) 
     warn_of(site, ProblemKind::MayBeTransaction, &format_args!("its `{name}` may be in a transaction"));
 }
 
-/// Reports a problem of a call that does not know its cache yet.
+/// Reports a problem of a call that does not know its cache yet. The problem goes to the cache that the
+/// runtime has for the function, or else to the runtime itself.
 #[cold]
 pub(in crate::codegen) fn warn_of(site: &'static CallSite, kind: ProblemKind, why: &dyn std::fmt::Display) {
-    let is_reported = with(site, None, |function| function.map(|it| it.ops().report_problem(kind, why)));
-    if is_reported.is_none()
-        && let Some(problem) =
-            with_problems(|all| all.add(kind, site.name(), &format_args!("{why}, in {site}")))
-    {
+    let is_reported = with(site, None, |function| {
+        let Some(function) = function else { return false };
+        function.ops().report_problem(kind, why);
+        true
+    });
+    if is_reported {
+        return;
+    }
+    let new_problem = with_problems(|all| all.add(kind, site.name(), &format_args!("{why}, in {site}")));
+    if let Some(problem) = new_problem {
         tracing::warn!(target: LOG_TARGET, function = site.name(), "{problem}");
     }
 }
 
+/// Counts the bypass of a function that has no cache, and logs the first one.
 #[cold]
 fn bypass_without_cache(site: &'static CallSite) {
     with_function(site, |state| {
@@ -251,12 +295,14 @@ fn bypass_without_cache(site: &'static CallSite) {
             state.counters().increment(Count::Bypassed);
         }
     });
+    // Each call gets here, so the message is built only if it is printed.
     let why = std::fmt::from_fn(|f| write!(f, "{}", no_cache(site)));
     if let Some(problem) = with_problems(|all| all.add(ProblemKind::NoCache, site.name(), &why)) {
         tracing::error!(target: LOG_TARGET, "{problem}. Further cases are not logged");
     }
 }
 
+/// The error that says why the current runtime has no cache for a function.
 pub(in crate::codegen) fn no_cache(site: &'static CallSite) -> Error {
     Error::new(
         ErrorKind::Configuration,

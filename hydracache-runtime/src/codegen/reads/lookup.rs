@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use super::hot_cache::offer;
 use super::load::Pending;
-use super::locate::{Located, Missed, bypass, bypass_refresh, missed, reach, refreshed, with};
+use super::locate::{Located, Missed, Reached, bypass, bypass_refresh, missed, reach, refreshed, with};
 use super::refresh::Due;
 use super::request::Request;
 use crate::base::sync::Arc;
@@ -18,7 +18,7 @@ use crate::functions::descriptors::call_site::CallSite;
 use crate::key::{CallKey, KeyBuf, KeyRef};
 use crate::load::driver::result_of;
 use crate::load::error_sharing::Slot;
-use crate::load::{self, Bypass, Failure, Loaded, ReadAction, decide, look_up};
+use crate::load::{self, Bypass, Failure, KeyOps, Loaded, ReadAction, decide, look_up};
 
 /// The result of a look-up.
 #[allow(missing_debug_implementations, reason = "the return type of a function need not implement it")]
@@ -40,7 +40,8 @@ pub enum LookupInWindows<F: CachedFn> {
     Miss(Load<F>),
 }
 
-/// Both results. The look-up builds the one that its caller wants, because a conversion would copy the value.
+/// [`Lookup`] or [`LookupInWindows`]. The look-up builds the one that its caller wants, because a conversion
+/// would copy the value.
 trait Answer<F: CachedFn> {
     /// Whether the load policy of the function decides what a hit is.
     const WINDOWS: bool;
@@ -96,8 +97,10 @@ impl<F: CachedFn> Entries<'_, F> {
         write_key: impl Fn(K, &mut KeyBuf) + Copy,
         of_key: K,
     ) -> LookupInWindows<F> {
-        let found = self.look_in_hot_cache_and_windows(|key| write_key(of_key, key));
-        found.map_or_else(|| self.find(write_key, of_key), LookupInWindows::Hit)
+        match self.look_in_hot_cache_and_windows(|key| write_key(of_key, key)) {
+            Some(found) => LookupInWindows::Hit(found),
+            None => self.find(write_key, of_key),
+        }
     }
 
     /// Looks up the value of a call in the store.
@@ -116,13 +119,17 @@ impl<F: CachedFn> Entries<'_, F> {
         self.find(write_key, of_key)
     }
 
-    /// Not inlined, so that a thread-local hit stays short.
+    /// The part of a look-up in the store that needs the types of the function: it writes the key, and
+    /// clones the value. [`Search`] does the rest. Not inlined, so that a thread-local hit stays short.
     #[inline(never)]
     fn find<K: Copy, A: Answer<F>>(self, write_key: impl Fn(K, &mut KeyBuf), of_key: K) -> A {
         let Self { function, cache, declined } = self;
         let Description { values, error_cloner, .. } = function.describe();
         let search = Search::new(values, cache, declined, A::WINDOWS, F::Returned::SHOWS_ORIGIN);
-        let (mut key, mut error) = (values.site.stem.begin_key(), Slot::new(&error_cloner));
+        let mut key = values.site.stem.begin_key();
+        let mut error = Slot::new(&error_cloner);
+        // A key that may be one number is first written without its text. If it turns out to be something
+        // else, a second turn writes it again.
         let mut lacks_key = search.has_key;
         while lacks_key {
             write_key(of_key, &mut key);
@@ -152,13 +159,15 @@ struct Search<'c> {
     has_key: bool,
 }
 
+/// What a [`Search`] has found.
 enum Found {
-    /// A value or a cached error.
+    /// A value or a cached error, with the refresh that the value needs.
     Hit(load::Answer, Origin, Option<Box<Due>>),
     Miss(Pending),
 }
 
 impl<'c> Search<'c> {
+    /// Takes the request that `fetch` or `refresh` may have left for this call.
     #[inline]
     fn new(
         values: Values,
@@ -168,13 +177,12 @@ impl<'c> Search<'c> {
         shows_age: bool,
     ) -> Self {
         let request = Request::take(values.site);
-        let (needs_age, has_key) = (
-            shows_age || request.is_some(),
-            !declined || declined_has_key(values.site, request == Some(Request::Refresh)),
-        );
+        let needs_age = shows_age || request.is_some();
+        let has_key = !declined || declined_has_key(values.site, request == Some(Request::Refresh));
         Self { values, cache, request, declined, in_windows, needs_age, has_key }
     }
 
+    /// Looks the key up, unless the call is declined or a `refresh`. A cached error is put into `error`.
     fn run(&self, written: &KeyBuf, error: &mut dyn ErrorSlot) -> Found {
         let site = self.values.site;
         let written = &CallKey::new(written, &site.stem);
@@ -186,11 +194,12 @@ impl<'c> Search<'c> {
             return self.miss(refreshed(site, self.cache, written));
         }
         with(site, self.cache, |located| match reach(site, located, written) {
-            Err(bypass) => self.miss(Err(bypass)),
-            Ok((located, key)) => self.ask_store(&located, key, written, error),
+            Reached::Bypass(record) => self.miss(Missed::Bypass(record)),
+            Reached::Key(located, key) => self.ask_store(&located, key, written, error),
         })
     }
 
+    /// Steps 1 and 2 of a call: looks up the entry, and decides what to do with it.
     #[inline]
     fn ask_store(
         &self,
@@ -200,30 +209,44 @@ impl<'c> Search<'c> {
         error: &mut dyn ErrorSlot,
     ) -> Found {
         let values = &self.values;
-        let (ops, policy) = (located.ops(), self.in_windows.then(|| located.state.load_policy(values.site)));
-        let origin = |entry: &Entry, source| {
-            let origin = Origin { source, age: if self.needs_age { ops.age(entry) } else { Duration::ZERO } };
-            Request::report_hit(self.request, key.as_key(), origin);
-            origin
-        };
+        let ops = located.ops();
+        let policy = if self.in_windows { Some(located.state.load_policy(values.site)) } else { None };
         let lookup = look_up(&ops, key, policy);
         let missed = || missed(located, key, written, lookup.absent_since());
-        let background = || values.may_refresh();
-        match decide(&ops, key, &lookup, values.format, policy, |_| true, background) {
+        match decide(&ops, key, &lookup, values.format, policy, |_| true, || values.may_refresh()) {
             ReadAction::Value { entry, source, refreshes } => {
                 offer(located, key, written, entry, values);
-                let due = refreshes
-                    .then(|| Box::new(Due { values: *values, miss: missed(), entry: Arc::clone(entry) }));
-                let origin = origin(entry, source);
-                Found::Hit(Ok(Loaded { entry: lookup.into_entry(), origin }), origin, due)
+                let due = if refreshes {
+                    Some(Box::new(Due { values: *values, miss: missed(), entry: Arc::clone(entry) }))
+                } else {
+                    None
+                };
+                let origin = self.report_hit(&ops, key, entry, source);
+                return Found::Hit(Ok(Loaded { entry: lookup.into_entry(), origin }), origin, due);
             }
-            ReadAction::Error(shared, entry) if error.receive(&shared) => {
-                ops.hit(key, entry);
-                Found::Hit(Err(Failure::Loader), origin(entry, Source::Hit), None)
+            ReadAction::Error(shared, entry) => {
+                // A cached error is a hit only if the call can have it in its own type of error.
+                let is_received = error.receive(&shared);
+                if is_received {
+                    ops.hit(key, entry);
+                    let origin = self.report_hit(&ops, key, entry, Source::Hit);
+                    return Found::Hit(Err(Failure::Loader), origin, None);
+                }
             }
-            ReadAction::Check(entry) => self.miss(Ok(missed().checking(entry))),
-            ReadAction::Error(..) | ReadAction::Rejected(_) | ReadAction::Load => self.miss(Ok(missed())),
+            // The audit needs the loader to check this hit, and only a miss gets that.
+            ReadAction::Check(entry) => return self.miss(Missed::Load(missed().checking(entry))),
+            ReadAction::Rejected(_) | ReadAction::Load => {}
         }
+        self.miss(Missed::Load(missed()))
+    }
+
+    /// Returns the source and age of a hit, and tells them to `fetch` if that has made the call.
+    #[inline]
+    fn report_hit(&self, ops: &KeyOps<'_>, key: KeyRef<'_>, entry: &Entry, source: Source) -> Origin {
+        let age = if self.needs_age { ops.age(entry) } else { Duration::ZERO };
+        let origin = Origin { source, age };
+        Request::report_hit(self.request, key.as_key(), origin);
+        origin
     }
 
     #[inline]
@@ -233,7 +256,7 @@ impl<'c> Search<'c> {
 }
 
 /// Whether a call for which `when` or `enabled` is false must still write its key: to invalidate it, or for
-/// the loader around the call.
+/// the loader around the call. A guarded key is never written then, because its expression may panic.
 pub(in crate::codegen) fn declined_has_key(site: &CallSite, is_refresh: bool) -> bool {
     (is_refresh || Bypass::is_needed()) && !site.has_guarded_key()
 }
@@ -248,5 +271,6 @@ pub(in crate::codegen) fn decline(
 ) -> Missed {
     // Without conditions the cause is a transaction, whose reads say nothing about the cached value.
     let begin = if is_refresh && site.has_conditions() { bypass_refresh } else { bypass };
-    Err(with(site, cache, |function| begin(&function?, key)))
+    let record = with(site, cache, |function| begin(&function?, key));
+    Missed::Bypass(record)
 }

@@ -1,7 +1,7 @@
 //! The background refresh of an annotated function: refresh-ahead and stale-while-revalidate.
 
-use super::load::{Load, Pending, returns};
-use super::locate::ops_of;
+use super::load::{Load, Pending, Prepared, returns};
+use super::locate::{Missed, ops_of};
 use super::sent_arguments::ArgumentsToSend;
 use crate::base::platform::MaybeSend;
 use crate::base::sync::Arc;
@@ -33,7 +33,7 @@ pub struct RefreshIfDue<R: Returned> {
     pub(in crate::codegen) pending: Box<IfDue>,
 }
 
-/// The same without its types.
+/// A [`RefreshIfDue`] without the types of its function.
 pub(in crate::codegen) struct IfDue {
     pub(in crate::codegen) values: Values,
     pub(in crate::codegen) miss: Miss,
@@ -48,7 +48,11 @@ impl<F: CachedFn, R> Load<F, R> {
         &mut self,
         keep: impl FnOnce() -> Option<A>,
     ) -> Option<(RefreshIfDue<F::Returned>, A)> {
-        let arguments = self.pending.may_find_due().then(keep)??;
+        if !self.pending.may_find_due() {
+            return None;
+        }
+        // The arguments come first. After `if_due`, the load relies on a refresh that needs them.
+        let arguments = keep()?;
         Some((
             RefreshIfDue { description: self.function.describe(), pending: self.pending.if_due()? },
             arguments,
@@ -57,18 +61,24 @@ impl<F: CachedFn, R> Load<F, R> {
 }
 
 impl Pending {
+    /// Whether the load asks a second tier, and a value from there could be refreshed in the background.
     fn may_find_due(&self) -> bool {
-        self.miss.as_ref().is_ok_and(|miss| miss.claim.engine.uses_second_tier()) && self.values.may_refresh()
+        let Missed::Load(miss) = &self.miss else { return false };
+        miss.claim.engine.uses_second_tier() && self.values.may_refresh()
     }
 
+    /// Gives the load a place in which it leaves an entry of the second tier that is due. The result shares
+    /// that place, and has a miss of its own for the refresh.
     fn if_due(&mut self) -> Option<Box<IfDue>> {
-        let (values, miss) = (self.values, self.miss.as_mut().ok()?);
+        let values = self.values;
+        let Missed::Load(miss) = &mut self.miss else { return None };
         let entry = miss.extras().looking.due.insert(DueEntry::default()).clone();
         Some(Box::new(IfDue { values, miss: miss.again(&ops_of(&miss.claim, values.site)), entry }))
     }
 }
 
 impl IfDue {
+    /// The refresh, if the load has left an entry that is due.
     #[allow(
         clippy::boxed_local,
         reason = "the caller is compiled for each function, and moves only a pointer"
@@ -80,7 +90,7 @@ impl IfDue {
 }
 
 impl<R: Returned> RefreshIfDue<R> {
-    /// Call it after the load has returned.
+    /// The refresh, if the load has found a value that is due. Call this after the load has returned.
     #[inline]
     pub fn take(self) -> Option<Refresh<Description<R>>> {
         Some(Refresh { due: self.pending.take()?, function: self.description })
@@ -106,7 +116,7 @@ impl<T: Clone> Spare<'_, T> {
 
 /// Selected for an argument that is not `Clone`.
 pub trait NoSpare<T> {
-    /// Without it, the caller loads a stale value itself.
+    /// No clone. Without one there is no background refresh, and the caller loads a stale value again itself.
     fn spare(&self) -> Option<T> {
         None
     }
@@ -115,14 +125,16 @@ pub trait NoSpare<T> {
 impl<T> NoSpare<T> for Spare<'_, T> {}
 
 impl Due {
-    /// `None` if the options are invalid.
+    /// Prepares the load of the refresh. `None` if the options are invalid.
     #[allow(
         clippy::boxed_local,
         reason = "the caller is compiled for each function, and moves only a pointer"
     )]
     fn prepare(self: Box<Self>, mut options: CacheOptions) -> Option<Box<refresh::Refresh>> {
-        let call = self.values.call(Ok(self.miss), &mut options, LoadMode::Shared).ok()?;
-        Some(Box::new(refresh::Refresh { call, entry: self.entry }))
+        match self.values.call(Missed::Load(self.miss), &mut options, LoadMode::Shared) {
+            Prepared::Load(call) => Some(Box::new(refresh::Refresh { call, entry: self.entry })),
+            Prepared::Bypass(_) => None,
+        }
     }
 }
 

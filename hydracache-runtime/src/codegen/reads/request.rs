@@ -42,6 +42,8 @@ pub(in crate::codegen) struct Report {
 impl Report {
     const NONE: Self = Self { origin: None, key: None };
 
+    /// Sets the origin in the report of this thread. Without a `key`, the one that was reported before stays:
+    /// a miss reports its key first, and its origin only after the load.
     #[cold]
     #[inline(never)]
     fn add(origin: Option<Origin>, key: Option<&str>) {
@@ -50,7 +52,7 @@ impl Report {
         });
     }
 
-    /// Without a report the function did not use the cache.
+    /// The source and age of the value. If none was reported, the function did not use the cache.
     pub(in crate::codegen) fn origin(self) -> Origin {
         self.origin.unwrap_or(Origin::UNCACHED)
     }
@@ -67,10 +69,12 @@ impl Request {
     #[inline]
     pub(in crate::codegen) fn take(site: &'static CallSite) -> Option<Self> {
         let (asked, request) = REQUESTED.with(Cell::get)?;
-        std::ptr::eq(asked, site).then(|| {
-            REQUESTED.with(|requested| requested.set(None));
-            request
-        })
+        // Another cached function may be called before the look-up of the one that was asked.
+        if !std::ptr::eq(asked, site) {
+            return None;
+        }
+        REQUESTED.with(|requested| requested.set(None));
+        Some(request)
     }
 
     /// Reports the key of a miss to `fetch`.
@@ -89,16 +93,17 @@ impl Request {
         }
     }
 
-    /// What reports the end of a load to `fetch`.
+    /// The function that reports the end of a load to `fetch`. Other calls need none.
     #[inline]
     pub(in crate::codegen) fn reporter(request: Option<Self>) -> Option<fn(Origin)> {
-        (request == Some(Self::Fetch)).then_some(|origin| Report::add(Some(origin), None))
+        if request == Some(Self::Fetch) { Some(|origin| Report::add(Some(origin), None)) } else { None }
     }
 }
 
 /// A request on its way to the look-up.
 struct Pending {
     site: &'static CallSite,
+    /// `None` after the look-up has taken it.
     request: Option<Request>,
     reported: Report,
 }
@@ -111,13 +116,14 @@ impl Pending {
     /// Runs the function, or polls its future once, with the request in place until the look-up has taken it.
     /// Another attribute of the function may wait before the look-up.
     fn run<T>(&mut self, work: impl FnOnce() -> T) -> T {
+        /// Puts the earlier request back, also after a panic. Otherwise a later call would take this one.
         struct Restore(Option<(&'static CallSite, Request)>);
         impl Drop for Restore {
             fn drop(&mut self) {
                 REQUESTED.with(|requested| requested.set(self.0));
             }
         }
-        // The call may be a part of the loader of another `fetch`.
+        // The call may be a part of the loader of another `fetch`, whose report must survive this one.
         let outer = REPORTED.with(|reported| reported.replace(self.reported));
         let result = match self.request {
             None => work(),
@@ -125,7 +131,9 @@ impl Pending {
                 let _restore =
                     Restore(REQUESTED.with(|requested| requested.replace(Some((self.site, request)))));
                 let result = work();
-                if REQUESTED.with(Cell::get).is_none() {
+                // Later polls must not offer the request again, or a recursive call would take it.
+                let is_taken = REQUESTED.with(Cell::get).is_none();
+                if is_taken {
                     self.request = None;
                 }
                 result
@@ -135,6 +143,7 @@ impl Pending {
         result
     }
 
+    /// Awaits the call. The thread-locals are set for each poll, because other tasks use the thread between.
     async fn wait<Fut: Future>(&mut self, call: Fut) -> Fut::Output {
         let mut call = pin!(call);
         poll_fn(|context| self.run(|| call.as_mut().poll(context))).await

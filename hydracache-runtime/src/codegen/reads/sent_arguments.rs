@@ -13,8 +13,8 @@ use crate::functions::descriptors::call_site::CallSite;
 use crate::functions::descriptors::loader::{decode_first, loaders, no_rest};
 use crate::functions::runtime::Runtime;
 
-/// Begins arguments in MessagePack, each with its length. It is too long for any number or length of
-/// postcard, so an owner of an earlier release refuses the call.
+/// Stands before arguments in MessagePack, each of which has its length. The run of `0xff` is too long for
+/// any number or length of postcard, so an owner of an earlier release refuses the call.
 const FALLBACK: [u8; 24] =
     *b"\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xffHCMP";
 
@@ -38,9 +38,11 @@ impl<'a> SentArguments<'a> {
         if !self.is_fallback {
             return self.next_in_postcard(name);
         }
+        // The codec takes a `dyn` closure, which cannot return a `T`.
         let mut argument = None;
         self.next_in_fallback(name, &mut |from| {
-            erased_serde::deserialize(from).map(|read| argument = Some(read))
+            argument = Some(erased_serde::deserialize(from)?);
+            Ok(())
         })?;
         Ok(argument.expect("the codec has read it"))
     }
@@ -53,7 +55,8 @@ impl<'a> SentArguments<'a> {
     }
 
     fn next_in_fallback(&mut self, name: &str, read: ReadValue<'_>) -> CacheResult<()> {
-        MessagePackCodec.decode(&self.next_in_postcard::<Vec<u8>>(name)?, read).map_err(|error| {
+        let bytes = self.next_in_postcard::<Vec<u8>>(name)?;
+        MessagePackCodec.decode(&bytes, read).map_err(|error| {
             let message = format!(
                 "loader `{}`: the argument `{name}` cannot be deserialized: {error}",
                 self.site.name()
@@ -72,6 +75,7 @@ impl<'a> SentArguments<'a> {
 #[derive(Debug)]
 pub struct ArgumentsToSend {
     site: &'static CallSite,
+    /// `None` once postcard has refused an argument.
     postcard: Option<Vec<u8>>,
     fallback: CacheResult<Vec<u8>>,
 }
@@ -86,11 +90,16 @@ impl ArgumentsToSend {
         self.add_erased(name, argument);
     }
 
+    /// Appends the argument in each format that has not failed yet.
     fn add_erased(&mut self, name: &str, argument: &dyn erased_serde::Serialize) {
-        self.postcard = self.postcard.take().and_then(|written| postcard::to_extend(argument, written).ok());
-        let (Ok(written), mut bytes) = (&mut self.fallback, Vec::new()) else { return };
+        if let Some(written) = self.postcard.take() {
+            self.postcard = postcard::to_extend(argument, written).ok();
+        }
+        let Ok(written) = &mut self.fallback else { return };
+        let mut bytes = Vec::new();
         self.fallback = match MessagePackCodec.encode(argument, &mut bytes) {
             Ok(()) => {
+                // Postcard puts the length before the bytes.
                 Ok(postcard::to_extend(&bytes, std::mem::take(written)).expect("a vector accepts any bytes"))
             }
             Err(error) => {
@@ -103,15 +112,28 @@ impl ArgumentsToSend {
         };
     }
 
+    /// The bytes to send: those of postcard if the loader can read them back, and else those of MessagePack.
     pub(in crate::codegen) fn finish(self) -> CacheResult<Bytes> {
-        self.postcard.filter(|bytes| is_readable(self.site, bytes)).map_or(self.fallback, Ok).map(Bytes::from)
+        match self.postcard {
+            Some(bytes) if is_readable(self.site, &bytes) => Ok(Bytes::from(bytes)),
+            _ => self.fallback.map(Bytes::from),
+        }
     }
 }
 
-/// Only the loader knows the owned types of the arguments. It reads them, and its load is dropped unpolled.
+/// Whether the loader of the function can decode these arguments.
+///
+/// Only the loader knows the owned types of the arguments. So it begins a load with them, which is dropped
+/// without a poll.
 fn is_readable(site: &CallSite, bytes: &[u8]) -> bool {
     let loader =
-        loaders().iter().find(|loader| (loader.name(), loader.version()) == (site.name(), site.version()));
-    let failure = || loader?.begin(&Runtime::current(), bytes).err().map(|error| error.kind());
-    catch_unwind(AssertUnwindSafe(failure)).is_ok_and(|failure| failure != Some(ErrorKind::Decode))
+        loaders().iter().find(|loader| loader.name() == site.name() && loader.version() == site.version());
+    let Some(loader) = loader else { return true };
+    let attempt = catch_unwind(AssertUnwindSafe(|| match loader.begin(&Runtime::current(), bytes) {
+        Ok(_unpolled) => true,
+        // Another error, such as a missing instance, says nothing against the format.
+        Err(error) => error.kind() != ErrorKind::Decode,
+    }));
+    // A `Deserialize` that panics cannot read the bytes either.
+    attempt.unwrap_or(false)
 }
