@@ -24,7 +24,9 @@ pub const fn facts<Here, V: ?Sized>(
     package_version: &'static str,
     module: &'static str,
 ) -> Facts {
-    let (path, value_type) = (type_name::<Here>, Some(type_name::<V> as fn() -> _));
+    // A constant cannot call `type_name`, so the facts hold the functions.
+    let path = type_name::<Here>;
+    let value_type = Some(type_name::<V> as fn() -> _);
     Facts {
         name,
         function,

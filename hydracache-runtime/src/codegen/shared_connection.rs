@@ -14,7 +14,7 @@ pub struct Shared<'a, C: ?Sized>(pub &'a C);
 
 /// Asks an argument whether it is a transaction.
 pub trait AskShared {
-    /// `is_connection`: its bounds say that it is a connection.
+    /// The state of the argument. `is_connection` is true if its bounds say that it is a connection.
     fn __state(&self, is_connection: bool) -> TransactionState;
 }
 
@@ -35,27 +35,33 @@ impl<C: ?Sized> AskShared for Shared<'_, C> {
 /// The state of a `dyn ConnectionTrait` of SeaORM 1. The trait has no method that tells, but the two types
 /// that implement it differ in size.
 pub fn state_by_size<Pool, Transaction>(connection: &(impl ?Sized + Sync)) -> TransactionState {
-    match (size_of_val(connection) == size_of::<Pool>(), size_of_val(connection) == size_of::<Transaction>())
-    {
+    let has_size_of_pool = size_of_val(connection) == size_of::<Pool>();
+    let has_size_of_transaction = size_of_val(connection) == size_of::<Transaction>();
+    match (has_size_of_pool, has_size_of_transaction) {
         (true, false) => TransactionState::Closed,
         (false, true) => TransactionState::Transaction.of_connection(connection),
         _ => TransactionState::Undecided(std::any::type_name_of_val(connection)),
     }
 }
 
-/// `variant` is that of the value, if its type is an enum.
+/// The state of an argument whose type has this `name`. `variant` is the number of the variant of its value.
+/// That number means something only for an enum, and an unsized type has none.
 fn state(name: &'static str, variant: Option<u64>, is_connection: bool) -> TransactionState {
+    // The path of `Option` is up to the compiler, so it is cut from a known name.
     let option = type_name::<Option<u8>>();
     let option = &option[..option.len() - "u8>".len()];
-    let variant_in = |path: &str| variant.filter(|_| name.starts_with(path));
+    let is_none = variant == Some(0) && name.starts_with(option);
     match ConnectionType::of(name) {
-        _ if variant_in(option) == Some(0) => TransactionState::NoConnection,
+        _ if is_none => TransactionState::NoConnection,
         ConnectionType::Pool => TransactionState::Closed,
         ConnectionType::Transaction => TransactionState::Transaction,
-        ConnectionType::PoolOrTransaction => match variant_in("sea_orm") {
-            Some(0) => TransactionState::Closed,
-            Some(_) => TransactionState::Transaction,
-            None => TransactionState::Undecided(name),
+        ConnectionType::PoolOrTransaction => match variant {
+            // Behind a pointer or in an `Option`, the variant is not that of the enum of SeaORM.
+            Some(variant) if name.starts_with("sea_orm") => {
+                let is_pool = variant == 0;
+                if is_pool { TransactionState::Closed } else { TransactionState::Transaction }
+            }
+            _ => TransactionState::Undecided(name),
         },
         ConnectionType::Other if !is_connection => TransactionState::NoConnection,
         _ => TransactionState::Undecided(name),

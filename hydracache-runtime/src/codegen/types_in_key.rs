@@ -25,7 +25,8 @@ pub fn push_type_of<T: ?Sized>(_: &T, key: &mut KeyBuf) {
     key.push_type_mark(type_name::<T>());
 }
 
-/// The same for bounds such as `AsRef<str>`, to which all strings look alike. They share their entries.
+/// Like [`push_type_of`], for bounds such as `AsRef<str>`, to which all strings look alike. The types of
+/// strings get no mark, so they share their entries.
 #[inline(always)]
 pub fn push_type_of_text<T: ?Sized>(value: &T, key: &mut KeyBuf) {
     let name = type_name::<T>();
@@ -39,22 +40,28 @@ pub fn push_type_of_text<T: ?Sized>(value: &T, key: &mut KeyBuf) {
     }
 }
 
-/// The same for `Self`, in a method whose `impl` block may be generic. `closure` is any closure in the
-/// method.
+/// Writes the type of `Self` as a mark, in a method whose `impl` block may be generic. A method of only one
+/// type needs no mark. `closure` is any closure in the method.
 #[inline(always)]
 pub fn push_self<T: ?Sized>(site: &CallSite, closure: impl Fn(), key: &mut KeyBuf) {
     if site.has_only_receiver(type_name::<T>()) {
         return;
     }
-    // In a trait it begins like `<A as Size<u8>>::`. Nothing else shows the parameters of the trait.
-    let in_trait = Some(type_name_of_val(&closure)).filter(|path| path.starts_with('<'));
-    let name = in_trait.and_then(|path| path.rsplit_once(">::")).map_or(type_name::<T>(), |(name, _)| name);
+    // In a trait, the path of the closure begins like `<A as Size<u8>>::`. Nothing else shows the parameters
+    // of the trait.
+    let path = type_name_of_val(&closure);
+    let in_trait = if path.starts_with('<') { path.rsplit_once(">::") } else { None };
+    let name = match in_trait {
+        Some((type_and_trait, _)) => type_and_trait,
+        None => type_name::<T>(),
+    };
     key.push_type_mark(name);
     if key.has_text() {
         record_connection(name, key);
     }
 }
 
+/// Notes in the key that one of its types is a transaction or a connection. See [`Through`] for what follows.
 fn record_connection(name: &'static str, key: &mut KeyBuf) {
     match ConnectionType::of(name) {
         ConnectionType::Transaction | ConnectionType::AroundTransaction => {
@@ -62,6 +69,7 @@ fn record_connection(name: &'static str, key: &mut KeyBuf) {
         }
         // A type parameter behind `&mut` is asked, and has entries of its own.
         ConnectionType::Single if !name.starts_with('&') => {}
+        // The guard keeps a transaction that an earlier type of the key has noted.
         ConnectionType::PoolOrTransaction | ConnectionType::Single if key.through == Through::Pool => {
             key.through = Through::Connection;
         }

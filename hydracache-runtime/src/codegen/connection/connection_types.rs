@@ -25,7 +25,7 @@ const DRIVERS: [&str; 14] = [
     "hydracache_db",
 ];
 
-/// The rest of a name, after what may stand before the type of a connection.
+/// The rest of a name after one reference, smart pointer or `Option`. `None` if the name begins with none.
 fn pointee(name: &str) -> Option<&str> {
     match generic_of_std(name) {
         Some(("Option" | "Arc" | "Rc" | "Box", pointee)) => Some(pointee),
@@ -39,7 +39,7 @@ pub(in crate::codegen) enum ConnectionType {
     Transaction,
     /// The enum `DatabaseExecutor` of SeaORM. Its first variant is a pool, and the others are transactions.
     PoolOrTransaction,
-    /// It has the same type inside and outside a transaction.
+    /// One connection, which has the same type inside and outside a transaction.
     Single,
     /// Another type that is generic over a transaction or a borrowed connection, such as a repository.
     AroundTransaction,
@@ -47,6 +47,7 @@ pub(in crate::codegen) enum ConnectionType {
 }
 
 impl ConnectionType {
+    /// In the order of the declaration, because [`of`](Self::of) uses the number of a variant as its index.
     const ALL: [Self; 6] = [
         Self::Pool,
         Self::Transaction,
@@ -56,14 +57,17 @@ impl ConnectionType {
         Self::Other,
     ];
 
-    /// Each hit of a generic function asks, so the answers are remembered by the address of the name.
+    /// The kind of the type with this name. Each hit of a generic function asks, so the answers are
+    /// remembered by the address of the name.
     #[inline]
     pub(in crate::codegen) fn of(name: &'static str) -> Self {
         /// An address of up to 56 bits, the lowest bits of a length, and in three bits the index in `ALL`.
         static KNOWN: [AtomicU64; 251] = [const { AtomicU64::new(0) }; 251];
         let address = name.as_ptr().addr();
-        let (known, id) =
-            (&KNOWN[address % KNOWN.len()], (address as u64) << 8 | (name.len() as u64 & 31) << 3);
+        let known = &KNOWN[address % KNOWN.len()];
+        let id = (address as u64) << 8 | (name.len() as u64 & 31) << 3;
+        // One word holds both the question and its answer, so `Relaxed` is enough. A name that has lost its
+        // slot to another one is only read again.
         let found = known.load(Ordering::Relaxed);
         if found & !7 == id {
             return Self::ALL[(found & 7) as usize];
@@ -73,6 +77,7 @@ impl ConnectionType {
         read
     }
 
+    /// The outermost type behind all pointers decides. Only if that is unknown do its parameters count.
     #[cold]
     fn read(name: &str) -> Self {
         let mut rest = name;
@@ -80,18 +85,25 @@ impl ConnectionType {
             rest = pointee;
         }
         let outermost = Self::of_path(rest);
-        let is_of_path = |c: char| c.is_alphanumeric() || c == '_' || c == ':';
-        let has_transaction =
-            || rest.split(|c| !is_of_path(c)).any(|path| Self::of_path(path) == Self::Transaction);
-        let borrows_single = || rest.split("&mut ").skip(1).any(|path| Self::of_path(path) == Self::Single);
-        if outermost == Self::Other && (has_transaction() || borrows_single()) {
+        if outermost == Self::Other && Self::may_contain_transaction(rest) {
             Self::AroundTransaction
         } else {
             outermost
         }
     }
 
-    /// Reads the path at the start of `text`.
+    /// Whether any part of the name is a transaction, or a borrowed connection that may be in one.
+    fn may_contain_transaction(name: &str) -> bool {
+        let is_of_path = |c: char| c.is_alphanumeric() || c == '_' || c == ':';
+        let mut paths = name.split(|c| !is_of_path(c));
+        if paths.any(|path| Self::of_path(path) == Self::Transaction) {
+            return true;
+        }
+        let mut borrowed = name.split("&mut ").skip(1);
+        borrowed.any(|path| Self::of_path(path) == Self::Single)
+    }
+
+    /// Reads the path at the start of `text`. Its first segment must be a driver, and its last one decides.
     fn of_path(text: &str) -> Self {
         let path = text.split(['<', '>', ',', ')', ']', ';']).next().unwrap_or_default();
         if !DRIVERS.contains(&path.split(':').next().unwrap_or_default()) {

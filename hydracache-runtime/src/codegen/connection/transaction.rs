@@ -136,8 +136,9 @@ fn is_open(phase: u64) -> bool {
 pub(in crate::codegen) struct Connections {
     watched: Vec<(TransactionWatch, u64)>,
     lists: Vec<CommitList>,
+    /// A connection is in a transaction whose end nobody reports. The body may still end it.
     is_any_open: bool,
-    /// The same for arguments that are not asked again.
+    /// An argument is itself a transaction. Such an argument is not asked again after the body.
     has_transaction: bool,
     /// The type of a connection that cannot tell.
     undecided: Option<&'static str>,
@@ -146,18 +147,28 @@ pub(in crate::codegen) struct Connections {
 }
 
 impl Connections {
+    /// Adds the state of one argument of the write at `place`.
     pub(in crate::codegen) fn add(&mut self, state: TransactionState, place: &'static Location<'static>) {
         match state {
             TransactionState::Closed | TransactionState::OfTest => self.is_any_other = true,
-            TransactionState::Open => (self.is_any_open, self.is_any_other) = (true, true),
+            TransactionState::Open => {
+                self.is_any_open = true;
+                self.is_any_other = true;
+            }
             TransactionState::Listed(list) => {
                 self.lists.push(list);
                 // In MySQL, a statement such as `ALTER TABLE` commits at once.
                 self.is_any_other = true;
             }
             TransactionState::Watched(watch, phase) => self.watched.push((watch, phase)),
-            TransactionState::Transaction => (self.has_transaction, self.is_any_other) = (true, true),
-            TransactionState::Undecided(name) => (self.undecided, self.is_any_other) = (Some(name), true),
+            TransactionState::Transaction => {
+                self.has_transaction = true;
+                self.is_any_other = true;
+            }
+            TransactionState::Undecided(name) => {
+                self.undecided = Some(name);
+                self.is_any_other = true;
+            }
             TransactionState::Unknown(_) | TransactionState::NoConnection => state.warn_if_unknown(place),
         }
     }
@@ -187,12 +198,15 @@ impl Connections {
         for list in &self.lists {
             list.add_pending(pending.clone(), place);
         }
-        let is_repeated =
-            || pending.each().all(|what| frame::with_writes(|all| all.repeat(what)) == Some(true));
-        if (self.is_any_open || self.has_transaction) && !is_repeated() {
+        // Nobody reports the commit of the remaining transactions. Unless a write around this one
+        // invalidates the targets again, they can only be marked as in doubt.
+        let is_in_transaction = self.is_any_open || self.has_transaction;
+        if is_in_transaction && !is_repeated_by_outer_write(pending) {
             pending.mark_in_doubt(InDoubtWrite::Abandoned);
             report_open_transaction(place);
-        } else if let Some(name) = self.undecided.filter(|_| !is_repeated()) {
+        } else if let Some(name) = self.undecided
+            && !is_repeated_by_outer_write(pending)
+        {
             // Most such connections are in no transaction, so caching goes on.
             pending.mark_in_doubt(InDoubtWrite::Failed);
             let why = format_args!("cannot tell whether its `{name}` is in a transaction");
@@ -200,13 +214,21 @@ impl Connections {
         }
     }
 
-    /// A write is invisible only if it ran entirely in transactions that are still open.
+    /// Whether others may see the write already. It is invisible only if it ran entirely in watched
+    /// transactions that are still open.
     fn may_be_visible(&self) -> bool {
+        // With another phase, the body has ended the transaction, even if it has begun a new one since.
         let is_in_one = |(watch, phase): &(TransactionWatch, u64)| is_open(*phase) && watch.phase() == *phase;
         self.is_any_other || self.watched.is_empty() || !self.watched.iter().all(is_in_one)
     }
 }
 
+/// Whether the writes around the current one invalidate all of these targets when they end.
+fn is_repeated_by_outer_write(pending: &PendingInvalidation) -> bool {
+    pending.each().all(|what| frame::with_writes(|all| all.repeat(what)) == Some(true))
+}
+
+/// Reports a write that has returned before its commit. In a test, that is a failure.
 #[cold]
 fn report_open_transaction(place: &'static Location<'static>) {
     let message = format!(

@@ -25,7 +25,7 @@ pub type WarmedOf<R> = Warmed<<R as Returned>::Error>;
 /// What `get_many` returns.
 pub type ValuesOf<R> = <R as Returned>::With<Vec<<R as Returned>::Value>>;
 
-/// The same for a function that returns `Result<V, E>`.
+/// What `get_many` returns for a function that returns `Result<V, E>`.
 pub type Values<V, E> = Result<Vec<V>, E>;
 
 /// The values of all keys, or the first error.
@@ -58,7 +58,12 @@ pub fn warm_blocking<R: Returned, K>(
     call: impl FnMut(K) -> R::Output,
 ) -> WarmedOf<R> {
     let mut ready = 0;
-    let results = keys.into_iter().map(call).map(R::split);
-    let failed = results.filter_map(|result| result.map(|_| ready += 1).err()).collect();
+    let mut failed = Vec::new();
+    for output in keys.into_iter().map(call) {
+        match R::split(output) {
+            Ok(_) => ready += 1,
+            Err(error) => failed.push(error),
+        }
+    }
     Warmed { ready, failed }
 }

@@ -44,6 +44,8 @@ impl<F: CachedFn> Entries<'_, F> {
     pub fn at<K: Copy>(self, write_key: impl Fn(K, &mut KeyBuf), of_key: K) -> EntryRef<F> {
         let stem = &self.function.describe().values.site.stem;
         let mut written = stem.begin_key();
+        // A key that may be one number is first written without its text. If it turns out to be something
+        // else, a second turn writes it again.
         loop {
             write_key(of_key, &mut written);
             if !written.lacks_text() {
@@ -78,30 +80,38 @@ impl<F: CachedFn> EntryRef<F> {
     /// The cached value. Does not load, and does not count as a use. A value that cannot be read is `None`.
     pub fn peek(self) -> Option<ValueOf<F>> {
         let Description { values, format, .. } = self.function.describe();
-        let peek = |ops: &KeyOps<'_>| ops.peek(self.key.as_str(), &format).ok().flatten();
-        with(values.site, self.cache.as_ref(), |function| peek(&function?.ops()))
+        with(values.site, self.cache.as_ref(), |function| {
+            function?.ops().peek(self.key.as_str(), &format).ok().flatten()
+        })
     }
 
-    /// As [`peek`](Self::peek), and then asks the second tier.
+    /// As [`peek`](Self::peek), and then asks the second tier. An error is `None`, and so is each value of a
+    /// function that is switched off.
     pub fn find(self) -> Finding<ValueOf<F>> {
         let Description { values: values @ Values { site, .. }, format, .. } = self.function.describe();
-        let engine = with(site, self.cache.as_ref(), |function| {
-            Some(Arc::clone(function.filter(|function| !function.state.is_bypassed())?.engine))
+        // The cache and the options are those of the runtime around this call, wherever the future is polled.
+        let engine = with(site, self.cache.as_ref(), |function| match function {
+            Some(function) if !function.state.is_bypassed() => Some(Arc::clone(function.engine)),
+            _ => None,
         });
         let key = self.key;
-        let finder = engine.as_ref().is_some_and(|engine| engine.uses_second_tier()).then(|| values.finder());
+        let finder = match &engine {
+            Some(engine) if engine.uses_second_tier() => Some(values.finder()),
+            _ => None,
+        };
         Box::pin(async move {
             let ops = ops_of_site(engine.as_ref()?, site);
-            match ops.peek(key.as_str(), &format).ok()? {
-                None => Some(
-                    Box::pin(ops.find_in_tier(key.as_str(), format.erased, finder?)).await.ok()??.cloned(),
-                ),
-                found => found,
+            if let Some(in_memory) = ops.peek(key.as_str(), &format).ok()? {
+                return Some(in_memory);
+            }
+            match Box::pin(ops.find_in_tier(key.as_str(), format.erased, finder?)).await {
+                Ok(Some(entry)) => Some(entry.cloned()),
+                Ok(None) | Err(_) => None,
             }
         })
     }
 
-    /// The same for a blocking function.
+    /// As [`find`](Self::find), for a blocking function.
     pub fn find_blocking(self) -> Option<ValueOf<F>> {
         block_on(self.find())
     }
@@ -113,8 +123,10 @@ impl<F: CachedFn> EntryRef<F> {
         if let Some(tag) = self.case_variants.as_deref() {
             options = options.tag(tag);
         }
-        let options = values.with_value(options, &value);
-        let options = options.filter(|_| !self.declined && !self.means_all);
+        let mut options = values.with_value(options, &value);
+        if self.declined || self.means_all {
+            options = None;
+        }
         self.write(|ops, key| match options {
             Some(options) => ops.put(key, value, &format, &options),
             // The new value must not be stored, but it makes the stored one outdated.
@@ -154,6 +166,8 @@ impl<F: CachedFn> EntryRef<F> {
         self.case_variants.as_deref().map(|tag| CacheInvalidation::Tag(tag.to_owned()))
     }
 
+    /// Invalidates the [`others`](Self::others), and then lets `work` change this entry. In the other order,
+    /// that invalidation would also end a value that `work` has put.
     fn write<T>(self, work: impl FnOnce(&KeyOps<'_>, Key<'_>) -> WriteReceipt<T>) -> WriteReceipt<T> {
         let site = self.site();
         with(site, self.cache.as_ref(), |function| match function {
@@ -182,11 +196,15 @@ impl<F: CachedFn> EntryRef<F> {
             let key = located.ops().owned_key(self.key.as_str())?;
             Ok((Arc::clone(located.engine), Some(open_intent(located.engine, key))))
         });
-        let instead = (self.others().is_some() || self.declined).then(|| Guard::new([self.pending()]));
+        // An intent covers one key. A write that concerns more, or may store nothing, invalidates instead.
+        let only_invalidates = self.others().is_some() || self.declined;
+        let instead = if only_invalidates { Some(Guard::new([self.pending()])) } else { None };
         CachePutGuard::new(of, (values, format), options, instead)
     }
 
-    /// The runtime has done that at its start, unless the cache is an expression.
+    /// Tells the cache how long the function keeps expired values, so that this also holds for a value that
+    /// is put before the first call. The runtime has done that at its start, unless the cache is an
+    /// expression.
     fn announce_stale_window(&self) {
         if let Some(cache) = &self.cache {
             announce_stale_window(self.site(), cache);

@@ -32,8 +32,10 @@ pub fn provided_instance<T: ?Sized + Send + Sync + 'static>(
     site: &CallSite,
     runtime: &Runtime,
 ) -> CacheResult<Arc<T>> {
-    let missing = || Error::new(ErrorKind::Configuration, not_provided(site, type_name::<T>()));
-    runtime.provided::<T>().ok_or_else(missing)
+    match runtime.provided::<T>() {
+        Some(instance) => Ok(instance),
+        None => Err(Error::new(ErrorKind::Configuration, not_provided(site, type_name::<T>()))),
+    }
 }
 
 /// A load that runs `call` and serializes its result.
@@ -67,6 +69,7 @@ where
         finish::<R>(site, output, tell).and_then(|value| asked.answer(site, &value, report))
     };
     Box::pin(async move {
+        // Only this task knows who has asked. The blocking thread does not have its frame.
         let asked = Asked::of(site);
         let load = move || load(asked);
         let Ok(threads) = Handle::try_current() else { return load() };
@@ -83,7 +86,9 @@ where
 
 /// Who learns what a call by name has read: another node, or the loader around the call.
 struct Asked {
+    /// Where the call records what it reads.
     reads: Option<Arc<Reads>>,
+    /// The cache of the function, if another node has asked and the runtime has that cache.
     by_peer_of: Option<Arc<Engine>>,
     is_for_peer: bool,
 }
@@ -91,26 +96,33 @@ struct Asked {
 impl Asked {
     fn of(site: &'static CallSite) -> Self {
         let around = with_reads(Arc::clone);
-        let is_peer = around.is_none() && TaskScope::answers_peer();
-        let by_peer_of = if is_peer {
-            with_function(site, |state| Some(Arc::clone(&state?.cache.as_ref()?.engine)))
-        } else {
-            None
-        };
-        Self {
-            reads: by_peer_of.as_ref().map(|engine| Reads::new(engine.version_table())).or(around),
-            by_peer_of,
-            is_for_peer: is_peer,
+        // Inside a loader, the answer is for that loader, even if the loader itself runs for another node.
+        let is_for_peer = around.is_none() && TaskScope::answers_peer();
+        if !is_for_peer {
+            return Self { reads: around, by_peer_of: None, is_for_peer };
         }
+        let by_peer_of = with_function(site, |state| {
+            let cache = state?.cache.as_ref()?;
+            Some(Arc::clone(&cache.engine))
+        });
+        let reads = by_peer_of.as_ref().map(|engine| Reads::new(engine.version_table()));
+        Self { reads, by_peer_of, is_for_peer }
     }
 
+    /// Encodes the value. Another node gets it in the format of stored values, and with what the call has
+    /// read, so that the same invalidations end its copy.
     fn answer<V>(self, site: &'static CallSite, value: &V, report: Report) -> CacheResult<PeerValue>
     where
         V: Serialize + Send + Sync + 'static,
     {
         let bytes = if self.is_for_peer {
-            encoding::encode((value, value), type_name::<V>(), &PostcardCodec, site.version())
-                .inspect_err(|error| report_problem(site, ProblemKind::NotShared, error))?
+            match encoding::encode((value, value), type_name::<V>(), &PostcardCodec, site.version()) {
+                Ok(bytes) => bytes,
+                Err(error) => {
+                    report_problem(site, ProblemKind::NotShared, &error);
+                    return Err(error);
+                }
+            }
         } else {
             encode(site.name(), "the value", value)?
         };
@@ -123,6 +135,7 @@ impl Asked {
     }
 }
 
+/// The value in the output of the function. `tell` turns an error of the function into one of the cache.
 fn finish<R: Returned>(
     site: &CallSite,
     output: R::Output,

@@ -19,7 +19,7 @@ pub trait Runs<L> {
 #[derive(Debug)]
 pub struct Once;
 
-/// It does.
+/// The attribute knows that all arguments are `Clone`, so the audit can run the body again.
 #[derive(Debug)]
 pub struct Again;
 

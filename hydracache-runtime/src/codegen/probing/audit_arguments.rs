@@ -17,6 +17,7 @@ type Copied = Box<dyn Any + Send + Sync>;
 #[derive(Debug)]
 pub struct AuditedCall {
     pub(in crate::codegen) arguments: Arguments,
+    /// Whether the audit may repeat the call after a write, and so wants copies of the arguments.
     pub(in crate::codegen) keeps: bool,
 }
 
@@ -38,14 +39,17 @@ impl AuditedCall {
         self.keep_for(Rerun::Blocking(call))
     }
 
-    /// The same for an async function.
+    /// As [`keep_blocking`](Self::keep_blocking), for an async function.
     pub fn keep(&mut self, call: fn(&KeptArguments) -> Repeating<'_>) -> Option<Copies<'_>> {
         self.keep_for(Rerun::Awaited(call))
     }
 
     fn keep_for(&mut self, rerun: Rerun) -> Option<Copies<'_>> {
-        self.arguments.kept = self.keeps.then(|| (Vec::new(), rerun));
-        self.keeps.then_some(Copies(&mut self.arguments.kept))
+        if !self.keeps {
+            return None;
+        }
+        self.arguments.kept = Some((Vec::new(), rerun));
+        Some(Copies(&mut self.arguments.kept))
     }
 }
 
@@ -142,7 +146,9 @@ pub trait CanKeep<F: OfOneType> {
 
     /// The argument for a function that takes it by value.
     fn __give<T: 'static>(&self, kept: &KeptArguments, at: usize) -> Option<T> {
-        self.__keep(self.__lend(kept, at)?)?.downcast().ok().map(|copy| *copy)
+        // The call may be repeated after each write, so it gets a copy of the kept argument.
+        let copy = self.__keep(self.__lend(kept, at)?)?;
+        copy.downcast().ok().map(|copy| *copy)
     }
 }
 
@@ -174,7 +180,8 @@ pub fn repeated<T>(_: T) -> Option<()> {
     Some(())
 }
 
-/// The same for an async call. The async block stands here, so that the compiler checks it once.
+/// Awaits a repeated call, and drops its result. The async block stands here and not in generated code, so
+/// that the compiler checks it once.
 #[allow(clippy::unnecessary_wraps, reason = "the last expression of a function that uses `?`")]
 pub fn repeating<'a>(call: impl Future + 'a) -> Repeating<'a> {
     Some(Box::pin(async { repeated(call.await) }))

@@ -38,7 +38,7 @@ impl KeyBuf {
     }
 }
 
-/// The same comparison for the id of an entity.
+/// Compares the tag of an entity with what `format!` would write for its id. The tag itself is not kept.
 pub fn compare_id<S: KeySegment + ?Sized>(entity: &str, id: &S, display: Option<&dyn Display>) {
     let mut tag = KeyBuf::for_tag();
     tag.push_raw(entity);
@@ -46,13 +46,14 @@ pub fn compare_id<S: KeySegment + ?Sized>(entity: &str, id: &S, display: Option<
     tag.push_placeholder(id, display);
 }
 
-/// The value begins at `start`.
+/// Records a tag that `format!` would spell differently, because a write with that spelling would miss the
+/// entry. `written` is the tag so far, and the value of its last placeholder begins at `start`.
 fn compare(written: &str, start: usize, display: Option<&dyn Display>) {
     let Some(display) = display else { return };
     let mut formatted = String::with_capacity(written.len());
     formatted.push_str(&written[..start]);
-    if write!(formatted, "{display}").is_ok() && formatted != written && !forms::are_same(written, &formatted)
-    {
+    let Ok(()) = write!(formatted, "{display}") else { return };
+    if formatted != written && !forms::are_same(written, &formatted) {
         spelling::record(written, &formatted, may_be_formatted);
     }
 }
