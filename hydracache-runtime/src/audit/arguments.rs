@@ -24,18 +24,23 @@ const MAX_BYTES: usize = 16 * 1024;
 pub struct Fingerprint(u64);
 
 impl Fingerprint {
+    /// Hashes the `Debug` text of the argument, up to about [`MAX_BYTES`].
     pub(crate) fn of(argument: &dyn Debug) -> Self {
-        struct Limited(Xxh3, usize);
+        struct Limited {
+            hash: Xxh3,
+            bytes: usize,
+        }
         impl Write for Limited {
             fn write_str(&mut self, text: &str) -> fmt::Result {
-                self.0.update(text.as_bytes());
-                self.1 += text.len();
-                if self.1 < MAX_BYTES { Ok(()) } else { Err(fmt::Error) }
+                self.hash.update(text.as_bytes());
+                self.bytes += text.len();
+                if self.bytes < MAX_BYTES { Ok(()) } else { Err(fmt::Error) }
             }
         }
-        let mut hash = Limited(Xxh3::new(), 0);
-        let _ = write!(hash, "{argument:?}");
-        Self(hash.0.digest())
+        let mut printed = Limited { hash: Xxh3::new(), bytes: 0 };
+        // An error only ends the text early, as it does at the limit.
+        let _ = write!(printed, "{argument:?}");
+        Self(printed.hash.digest())
     }
 }
 
@@ -57,14 +62,18 @@ pub(crate) enum Rerun {
 /// The test to which a call belongs: its runtime, or without one its thread.
 #[derive(Debug)]
 pub(crate) enum Origin {
-    /// While it is held, no other runtime gets its address.
+    /// Runtimes are compared by their address. While this pointer is held, no other runtime gets that
+    /// address.
     Runtime(Weak<dyn Any + Send + Sync>),
     Thread(ThreadId),
 }
 
 impl Origin {
     pub(crate) fn of(runtime: Option<&Arc<dyn Any + Send + Sync>>) -> Self {
-        runtime.map_or_else(|| Self::Thread(thread::current().id()), |one| Self::Runtime(Arc::downgrade(one)))
+        match runtime {
+            Some(runtime) => Self::Runtime(Arc::downgrade(runtime)),
+            None => Self::Thread(thread::current().id()),
+        }
     }
 }
 
@@ -92,8 +101,9 @@ pub(crate) struct Replay {
 /// The arguments of a call.
 #[derive(Debug, Default)]
 pub(crate) struct Arguments {
-    /// Those that are not in the key as a whole. Without a fingerprint, the key has a part of the argument.
+    /// The arguments that are not in the key as a whole. One without a fingerprint has a part in the key.
     pub(crate) outside_key: Vec<(&'static str, Option<Fingerprint>)>,
+    /// Copies of all arguments, and the function that repeats the call with them.
     pub(crate) kept: Option<(KeptArguments, Rerun)>,
 }
 
@@ -138,13 +148,22 @@ pub(crate) enum KeyGap {
 }
 
 impl KeyGap {
+    /// Compares the arguments outside the key of a `hit` with those of its `load`. An argument that differs
+    /// is better evidence than one that cannot be compared, so it is looked for first.
     pub(crate) fn find(
         load: Option<&LoadFacts>,
         hit: &[(&'static str, Option<Fingerprint>)],
     ) -> Option<Self> {
-        let of_load = load.into_iter().flat_map(|load| &load.outside_key);
-        let differs =
-            of_load.zip(hit).find(|(loaded, hit)| loaded != hit).map(|(_, (name, _))| Self::Differs(name));
-        differs.or_else(|| hit.iter().find(|(_, print)| print.is_none()).map(|(name, _)| Self::Partial(name)))
+        if let Some(load) = load {
+            // Both lists are in the order of the parameters of the function.
+            for (of_load, of_hit) in load.outside_key.iter().zip(hit) {
+                if of_load != of_hit {
+                    let (name, _) = of_hit;
+                    return Some(Self::Differs(name));
+                }
+            }
+        }
+        let (name, _) = hit.iter().find(|(_, fingerprint)| fingerprint.is_none())?;
+        Some(Self::Partial(name))
     }
 }

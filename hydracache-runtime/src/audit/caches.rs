@@ -21,13 +21,17 @@ pub(crate) fn audited_engines() -> Vec<Arc<Engine>> {
     AUDITED.lock().iter().filter_map(Weak::upgrade).collect()
 }
 
-/// Only the first call has an effect, so the builder wins over the environment.
+/// Gives a cache its audit. Only the first call has an effect, also if it switches the audit off. So the
+/// builder wins over the environment.
 pub(crate) fn start_audit(engine: &Arc<Engine>, audit: &Audit) {
     let has_own_clock = engine.config().system_clock.is_none();
-    let auditor =
-        (audit.mode != Mode::Off).then(|| Box::new(Auditor::new(audit.clone(), has_own_clock)) as _);
-    if engine.set_checker(auditor, excuse_suspects) {
-        // Findings name the writes since the load.
+    let auditor = match audit.mode {
+        Mode::Off => None,
+        _ => Some(Box::new(Auditor::new(audit.clone(), has_own_clock)) as _),
+    };
+    let has_begun = engine.set_checker(auditor, excuse_suspects);
+    if has_begun {
+        // Findings name the writes since the load, and only an observed cache has them in the journal.
         observe(engine);
         let mut all = AUDITED.lock();
         all.retain(|known| known.strong_count() > 0);
@@ -42,6 +46,8 @@ pub(crate) fn auditor(engine: &Engine) -> Option<&Auditor> {
 
 /// Whether a call could still get this answer.
 pub(crate) fn is_served(engine: &Engine, Suspect { key, entry, is_remote, .. }: &Suspect) -> bool {
+    // A value of another process need not be in the store, so the store cannot tell. Such a value holds
+    // until it expires, or until its tags or its key are invalidated.
     if *is_remote {
         let written =
             engine.version_table().version(Kind::Key, &without_version(key.as_str())).last_invalidated();
@@ -54,7 +60,10 @@ pub(crate) fn is_served(engine: &Engine, Suspect { key, entry, is_remote, .. }: 
 }
 
 /// Whether a write explains the difference: it is still running, or has invalidated the entry during the
-/// check. In this order, because a write is closed after its invalidations.
+/// check. An entry that has merely expired explains nothing.
+///
+/// A write is closed after its invalidations. So the open writes are asked before the entry: in the other
+/// order, a write that ends between the two questions would be seen by neither.
 pub(crate) fn is_explained(engine: &Engine, suspect: &Suspect) -> bool {
     suspect.is_during_write
         || has_open_write(engine, suspect.key.as_str(), &suspect.entry)
@@ -67,15 +76,21 @@ pub(crate) fn has_open_write(engine: &Engine, key: &str, entry: &Entry) -> bool 
     caches.iter().filter_map(Weak::upgrade).any(|cache| concerns(&cache, engine, entry))
 }
 
-/// Whether the invalidations of this cache can reach an entry of `home`.
+/// Whether the invalidations of `engine` can reach an entry of the cache `home`: both are the same cache, or
+/// the loader of the entry has read from `engine`.
 fn concerns(engine: &Engine, home: &Engine, entry: &Entry) -> bool {
-    let read = engine.known_version_table().zip(entry.dependencies());
-    engine.id() == home.id()
-        || read.is_some_and(|(own, all)| all.others().any(|other| std::ptr::eq(other, Arc::as_ptr(own))))
+    if engine.id() == home.id() {
+        return true;
+    }
+    let Some(table) = engine.known_version_table() else { return false };
+    let Some(dependencies) = entry.dependencies() else { return false };
+    dependencies.others().any(|other| std::ptr::eq(other, Arc::as_ptr(table)))
 }
 
-/// A change of any cache excuses the suspects that it reaches.
+/// Called after each change of any cache. Excuses the suspects that the change reaches, in all audits.
 fn excuse_suspects(engine: &Engine, scope: Scope, target: &str, by: Initiator<'_>) {
+    // An open write was known before it changed the source. If it did not explain a suspect at the check, it
+    // has begun later, and is no excuse.
     if matches!(by, Initiator::At(place) if open_writes::is_open_at(place)) {
         return;
     }

@@ -24,7 +24,7 @@ pub type Compare = &'static Comparer;
 pub enum Comparer {
     /// The program says when they are equal: with `PartialEq` or `audit_by`.
     Exact(fn(&AnyValue, &AnyValue) -> Comparison),
-    /// They only have `Serialize` or `Debug`.
+    /// The values have only `Serialize` or `Debug`, so what those show is compared.
     ByView(Show),
 }
 
@@ -53,21 +53,26 @@ pub struct Part {
 }
 
 impl Part {
+    /// Keeps an excerpt of each text, around the first character in which they differ.
     fn new(path: &str, cached: &str, now: &str) -> Self {
         let common = cached.chars().zip(now.chars()).take_while(|(one, other)| one == other).count();
         let skipped = common.saturating_sub(SHOWN / 2);
-        let excerpt = |text: &str| {
-            let dots = |is_cut| if is_cut { "…" } else { "" };
-            let shown: String = text.chars().skip(skipped).take(SHOWN).collect();
-            format!("{}{shown}{}", dots(skipped > 0), dots(text.chars().nth(skipped + SHOWN).is_some()))
-        };
         Self {
             path: path.to_owned(),
-            cached: excerpt(cached),
-            now: excerpt(now),
+            cached: excerpt(cached, skipped),
+            now: excerpt(now, skipped),
             looks_like: looks_like(cached, now),
         }
     }
+}
+
+/// Up to [`SHOWN`] characters after the `skipped` ones, with dots at each end where the text is cut.
+fn excerpt(text: &str, skipped: usize) -> String {
+    let shown: String = text.chars().skip(skipped).take(SHOWN).collect();
+    let before = if skipped > 0 { "…" } else { "" };
+    let has_more = text.chars().nth(skipped + SHOWN).is_some();
+    let after = if has_more { "…" } else { "" };
+    format!("{before}{shown}{after}")
 }
 
 impl fmt::Display for Part {
@@ -82,19 +87,20 @@ pub fn compare_by<'a, V: 'static, R: PartialEq + Debug>(
     now: &'a AnyValue,
     part: impl Fn(&'a V) -> R,
 ) -> Comparison {
-    match [part(value_as(cached)), part(value_as(now))] {
-        [cached, now] if cached == now => Comparison::Same,
-        [cached, now] => {
-            Comparison::Differs(vec![Part::new("audit_by", &format!("{cached:?}"), &format!("{now:?}"))])
-        }
+    let cached = part(value_as(cached));
+    let now = part(value_as(now));
+    if cached == now {
+        Comparison::Same
+    } else {
+        Comparison::Differs(vec![Part::new("audit_by", &format!("{cached:?}"), &format!("{now:?}"))])
     }
 }
 
 impl Comparison {
-    /// `None` if a value cannot be serialized.
+    /// Compares two values by what they serialize. `None` if a value cannot be serialized.
     pub(crate) fn of(cached: &dyn Serialize, now: &dyn Serialize) -> Option<Self> {
-        let bytes = |value| postcard::to_stdvec(value).ok();
-        if bytes(cached).is_some_and(|cached| Some(cached) == bytes(now)) {
+        // Equal bytes spare the trees. Other bytes prove nothing, because a map may have any order.
+        if have_same_bytes(cached, now) {
             return Some(Self::Same);
         }
         Some(Self::of_trees(Tree::of(cached).ok()?, Tree::of(now).ok()?))
@@ -110,6 +116,7 @@ impl Comparison {
         if parts.is_empty() {
             return Self::Same;
         }
+        // The trees are sorted only now, so that the paths of the parts have the real positions.
         cached.sort();
         now.sort();
         if are_alike(&cached, &now) { Self::Reordered } else { Self::Differs(parts) }
@@ -121,6 +128,13 @@ impl Comparison {
     }
 }
 
+fn have_same_bytes(one: &dyn Serialize, other: &dyn Serialize) -> bool {
+    let Ok(one) = postcard::to_stdvec(one) else { return false };
+    postcard::to_stdvec(other).is_ok_and(|other| one == other)
+}
+
+/// Adds the innermost parts in which two trees differ to `found`, up to [`MAX_PARTS`]. A tree is `None` if
+/// its value has nothing at this `path`.
 fn differ(path: &str, cached: Option<&Tree>, now: Option<&Tree>, found: &mut Vec<Part>) {
     match (cached, now) {
         _ if found.len() == MAX_PARTS || cached == now => {}
@@ -136,18 +150,25 @@ fn differ(path: &str, cached: Option<&Tree>, now: Option<&Tree>, found: &mut Vec
             }
         }
         _ => {
-            // Two whole rows may both contain a time, and differ in more than that.
-            let are_leaves =
-                [cached, now].iter().all(|tree| matches!(tree, Some(Tree::Leaf(_) | Tree::Float(..))));
-            let [cached, now] =
-                [cached, now].map(|tree| tree.map_or_else(|| "nothing".to_owned(), Tree::to_string));
-            let part = Part::new(path, &cached, &now);
-            let looks_like = if are_leaves { part.looks_like } else { None };
-            found.push(Part { looks_like, ..part });
+            let mut part = Part::new(path, &text_of(cached), &text_of(now));
+            // Only leaves can look like noise. Two whole rows may both contain a time, and differ in more.
+            let is_leaf = |tree: Option<&Tree>| matches!(tree, Some(Tree::Leaf(_) | Tree::Float(..)));
+            if !(is_leaf(cached) && is_leaf(now)) {
+                part.looks_like = None;
+            }
+            found.push(part);
         }
     }
 }
 
+fn text_of(tree: Option<&Tree>) -> String {
+    match tree {
+        Some(tree) => tree.to_string(),
+        None => "nothing".to_owned(),
+    }
+}
+
+/// The part with this step. The parts of a tree are sorted by their steps.
 fn part<'a>(parts: &'a [(String, Tree)], step: &str) -> Option<&'a Tree> {
     parts.binary_search_by_key(&step, |(step, _)| step).ok().map(|at| &parts[at].1)
 }

@@ -15,7 +15,7 @@ const ROUNDS: u32 = 3;
 pub(super) struct SourceHealth {
     /// The checks that have returned a value.
     pub(super) successes: u64,
-    /// Those of an entry whose check before had failed.
+    /// The successful checks of an entry whose check before had failed.
     pub(super) recoveries: u64,
 }
 
@@ -23,7 +23,9 @@ pub(super) struct SourceHealth {
 struct Failing {
     /// The first answer of the rounds, with the number of all that are not counted as outdated yet.
     first: Suspect,
+    /// Counts up to [`ROUNDS`].
     rounds: u32,
+    /// The health of the source at the latest failure of this entry.
     health: SourceHealth,
 }
 
@@ -46,20 +48,25 @@ impl Failures {
             }
             return None;
         };
-        if known.health.recoveries != health.recoveries {
-            (known.rounds, known.first.noticed) = (1, answer.noticed);
-        } else if known.rounds < ROUNDS && known.health.successes != health.successes {
+        let has_other_recovered = known.health.recoveries != health.recoveries;
+        let has_other_loaded = known.health.successes != health.successes;
+        if has_other_recovered {
+            // Errors of this source come and go, so the evidence starts again.
+            known.rounds = 1;
+            known.first.noticed = answer.noticed;
+        } else if has_other_loaded && known.rounds < ROUNDS {
             known.rounds += 1;
         }
         known.health = health;
         known.first.answers += 1;
-        let since = known.first.noticed;
-        let has_lasted =
-            lasting.is_none_or(|span| known.rounds == ROUNDS && since.plus(span) <= answer.noticed);
-        has_lasted.then(|| std::mem::take(&mut known.first.answers))
+        let has_lasted = match lasting {
+            Some(span) => known.rounds == ROUNDS && known.first.noticed.plus(span) <= answer.noticed,
+            None => true,
+        };
+        if has_lasted { Some(std::mem::take(&mut known.first.answers)) } else { None }
     }
 
-    /// Returns whether the entry had failed before.
+    /// Forgets the failures of an entry whose check has succeeded. Returns whether it had any.
     pub(super) fn recover(&mut self, id: &EntryId) -> bool {
         self.0.remove(id).is_some()
     }

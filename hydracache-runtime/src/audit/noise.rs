@@ -18,6 +18,7 @@ pub(super) fn are_alike(one: &Tree, other: &Tree) -> bool {
         _ if one == other => true,
         (Tree::Float(one, is_single), Tree::Float(other, _)) => are_close(one, other, *is_single),
         (Tree::Leaf(one), Tree::Leaf(other)) => {
+            // Only a string is printed with quotes. The digits of a number are no items.
             one.starts_with('"')
                 && characters(one) == characters(other)
                 && SEPARATORS.iter().any(|by| items(one, by) == items(other, by))
@@ -26,27 +27,35 @@ pub(super) fn are_alike(one: &Tree, other: &Tree) -> bool {
             one.len() == other.len() && one.iter().zip(other).all(|(one, other)| are_alike(one, other))
         }
         (Tree::Parts(name, one), Tree::Parts(other_name, other)) => {
-            (name, one.len()) == (other_name, other.len())
-                && one.iter().zip(other).all(|(one, other)| one.0 == other.0 && are_alike(&one.1, &other.1))
+            name == other_name
+                && one.len() == other.len()
+                && one.iter().zip(other).all(|((step, part), (other_step, other_part))| {
+                    step == other_step && are_alike(part, other_part)
+                })
         }
         _ => false,
     }
 }
 
-/// The error of a sum depends on the order of its terms. Near zero it is that of the terms, not of the sum.
+/// Whether two printed floats differ only by rounding, as a sum does if its terms come in another order.
+/// `is_single` is true for an `f32`.
 fn are_close(one: &str, other: &str, is_single: bool) -> bool {
     let (Ok(one), Ok(other)) = (one.parse::<f64>(), other.parse::<f64>()) else { return false };
     let tolerance = if is_single { 16.0 * f64::from(f32::EPSILON) } else { 1_024.0 * f64::EPSILON };
     let difference = (one - other).abs();
-    difference.is_finite() && difference <= tolerance * one.abs().max(other.abs()).max(1.0)
+    // A sum near zero has the error of its larger terms, so the scale is never below 1.
+    let scale = one.abs().max(other.abs()).max(1.0);
+    difference.is_finite() && difference <= tolerance * scale
 }
 
+/// The characters of a text, sorted.
 fn characters(text: &str) -> Vec<char> {
     let mut all: Vec<char> = text.chars().collect();
     sort_by(&mut all, Ord::cmp);
     all
 }
 
+/// The items between the separators, sorted, and without the quotes and brackets around them.
 fn items<'a>(text: &'a str, separator: &str) -> Vec<&'a str> {
     let is_around = |c: char| c.is_whitespace() || "\"\\[]{}()".contains(c);
     let mut items: Vec<_> = text.split(separator).map(|item| item.trim_matches(is_around)).collect();
@@ -58,23 +67,31 @@ fn items<'a>(text: &'a str, separator: &str) -> Vec<&'a str> {
 pub(super) fn looks_like(cached: &str, now: &str) -> Option<&'static str> {
     if is_time(cached) && is_time(now) {
         Some("a time")
+    } else if now.starts_with('"') && characters(cached) == characters(now) {
+        Some("another order")
     } else {
-        (now.starts_with('"') && characters(cached) == characters(now)).then_some("another order")
+        None
     }
 }
 
-/// Whether it is the Unix time in seconds or a fraction of them, or contains a time of day.
+/// Whether the text contains a Unix time near the present, or a time of day.
 fn is_time(text: &str) -> bool {
     let now = wall_clock().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default().as_secs_f64();
-    let is_near =
-        |number: f64| [1.0, 1e3, 1e6, 1e9].iter().any(|unit| (number / unit - now).abs() < NEAR_NOW);
-    let is_clock = |part: &[u8]| {
-        part.iter()
-            .zip(b"00:00:00")
-            .all(|(byte, form)| if *form == b'0' { byte.is_ascii_digit() } else { byte == form })
-    };
-    text.split(|c: char| !c.is_ascii_digit()).filter_map(|digits| digits.parse().ok()).any(is_near)
-        || text.as_bytes().windows(8).any(is_clock)
+    let mut numbers = text.split(|c: char| !c.is_ascii_digit()).filter_map(|digits| digits.parse().ok());
+    numbers.any(|number| is_near(number, now)) || text.as_bytes().windows(8).any(is_time_of_day)
+}
+
+/// Whether the number is near `now` as a Unix time in seconds, milliseconds, microseconds or nanoseconds.
+fn is_near(number: f64, now: f64) -> bool {
+    [1.0, 1e3, 1e6, 1e9].iter().any(|per_second| (number / per_second - now).abs() < NEAR_NOW)
+}
+
+/// Whether these eight bytes have the form of `09:30:00`.
+fn is_time_of_day(part: &[u8]) -> bool {
+    part.iter().zip(b"00:00:00").all(|(byte, form)| match form {
+        b'0' => byte.is_ascii_digit(),
+        _ => byte == form,
+    })
 }
 
 #[cfg(test)]

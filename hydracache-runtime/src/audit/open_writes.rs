@@ -30,6 +30,7 @@ struct Open {
 pub(crate) struct OpenWrite(Option<u64>);
 
 impl OpenWrite {
+    /// Opens a write with `all` its targets and their caches. Its invalidations will come from `place`.
     #[inline]
     pub(crate) fn begin<'a>(
         place: Option<&'static Location<'static>>,
@@ -46,7 +47,7 @@ impl OpenWrite {
         open
     }
 
-    /// Adds targets in these caches.
+    /// Adds the targets and the caches that `more` returns. Without an audit, `more` is not called.
     #[inline]
     pub(crate) fn add(&self, more: impl FnOnce() -> (Arc<Write>, Vec<Weak<Engine>>)) {
         let Some(id) = self.0 else { return };
@@ -69,8 +70,13 @@ impl Drop for OpenWrite {
 
 /// Opens a write intent that the audit knows of.
 pub(crate) fn open_intent(engine: &Arc<Engine>, key: StoreKey) -> Intent {
-    let target = process::is_used().then(|| CacheInvalidation::Key(key.as_str().to_owned()));
-    let open = target.map(|what| Box::new(OpenWrite::begin(None, std::iter::once((engine, &what)))) as _);
+    // The intent holds the open write, and so closes it at its own end.
+    let open = if process::is_used() {
+        let what = CacheInvalidation::Key(key.as_str().to_owned());
+        Some(Box::new(OpenWrite::begin(None, std::iter::once((engine, &what)))) as _)
+    } else {
+        None
+    };
     engine.open_intent(key, open)
 }
 

@@ -4,7 +4,7 @@ use std::cell::Cell;
 use std::hash::{BuildHasher, RandomState};
 
 thread_local! {
-    /// The hits since the last check.
+    /// The hits since the last check, plus the random offset of [`restart`].
     static HITS: Cell<i64> = const { Cell::new(0) };
 }
 
@@ -19,5 +19,6 @@ pub(super) fn count(one_in: u32) -> bool {
 /// checked.
 pub(super) fn restart(one_in: u32) {
     let random = RandomState::new().hash_one(0) % u64::from(one_in);
+    // The offset is spread evenly around zero, so a period has `one_in` hits on average.
     HITS.set(random.cast_signed() - i64::from(one_in / 2));
 }

@@ -71,6 +71,7 @@ pub(crate) struct Alarm {
 }
 
 impl Alarm {
+    /// Adds an alarm for the test of this thread and of `audit`. The test fails unless the alarm is cleared.
     pub(crate) fn raise(message: String, audit: &Arc<OnceLock<String>>) -> Arc<Self> {
         let alarm = Arc::new(Self { message, thread: thread::current().id(), audit: Arc::clone(audit) });
         ALARMS.lock().push(Arc::clone(&alarm));

@@ -12,12 +12,12 @@ pub struct AuditReport {
     pub dry_run: bool,
     /// The answers that were compared with the source.
     pub checked: u64,
-    /// Those that differed although no write explains it.
+    /// The checked answers that differed although no write explains it.
     pub outdated: u64,
     /// The answers that may or may not have been outdated: the sum of `undecided`, `not_repeatable`, `failed`
     /// and `skipped` of all functions.
     pub inconclusive: u64,
-    /// The same for each function, sorted by name.
+    /// The numbers of each function, sorted by name.
     pub functions: Vec<AuditedFunction>,
 }
 
@@ -86,8 +86,8 @@ impl AuditedFunction {
 
     pub(super) fn add_outdated(&mut self, answers: u32, age: Duration) {
         self.outdated += u64::from(answers);
-        self.ages[Self::AGES.partition_point(|&bound| Duration::from_secs(bound) < age)] +=
-            u64::from(answers);
+        let bucket = Self::AGES.partition_point(|&bound| Duration::from_secs(bound) < age);
+        self.ages[bucket] += u64::from(answers);
         self.total_age_s += f64::from(answers) * age.as_secs_f64();
         self.max_age_s = self.max_age_s.max(age.as_secs_f64());
     }

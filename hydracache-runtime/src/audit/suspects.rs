@@ -51,7 +51,8 @@ impl Suspect {
         (self.entry.reading, self.key.clone())
     }
 
-    /// For a difference that a write explains. One that began during the check may also hide an old answer.
+    /// The verdict on a difference that a write explains. If the write began only during the check, the
+    /// answer may have been outdated before it, so nothing is decided.
     pub(super) fn verdict_of_write(&self) -> Verdict {
         if self.is_during_write { Verdict::DuringWrite } else { Verdict::Undecided }
     }
@@ -72,6 +73,7 @@ struct Watched {
     suspect: Suspect,
     /// Checks with a higher number began after the difference was found.
     found: u64,
+    /// Two checks have found different differences.
     has_varied: bool,
     /// The grace period is over. Further answers count at once.
     is_outdated: bool,
@@ -86,8 +88,10 @@ impl Suspects {
         self.0.contains_key(id)
     }
 
-    /// `is_explained`: a write is running that invalidates the entry, or has just done so. That says nothing
-    /// about an entry that differed before.
+    /// Adds an answer that differs. Returns its verdict if that is known at once, and else watches it.
+    ///
+    /// `is_explained` says whether a write is running that invalidates the entry, or has just done so. Such a
+    /// write says nothing about an entry that differed before, so it is asked only for a new one.
     pub(super) fn add(
         &mut self,
         mut suspect: Suspect,
@@ -97,6 +101,7 @@ impl Suspects {
         match self.0.get_mut(&suspect.id()) {
             Some(known) if known.is_outdated => Some((Verdict::Outdated, suspect)),
             Some(Watched { suspect: known, has_varied, .. }) => {
+                // The entry is still in its grace period, so the new answer shares the verdict of the others.
                 let is_same = known.difference == suspect.difference;
                 known.is_repeated |= is_same || suspect.is_repeated;
                 *has_varied |= !is_same;
@@ -117,7 +122,11 @@ impl Suspects {
 
     /// The check with this number has found the cached value again, so the source only varies.
     pub(super) fn agree(&mut self, id: &EntryId, check: u64) -> Option<(Verdict, Suspect)> {
-        self.0.get(id).filter(|known| check > known.found)?;
+        // A check that began before the difference was found may have read the source before its change.
+        let began_later = check > self.0.get(id)?.found;
+        if !began_later {
+            return None;
+        }
         self.0.remove(id).map(|known| (Verdict::NotRepeatable, known.suspect))
     }
 
@@ -128,6 +137,8 @@ impl Suspects {
     }
 
     /// Judges the suspects that are due. `is_repeatable` tells what other checks of the function have shown.
+    ///
+    /// An outdated entry stays here while it is served, so that its further answers count at once.
     pub(super) fn judge(
         &mut self,
         is_due: impl Fn(&Suspect) -> bool,
@@ -139,12 +150,16 @@ impl Suspects {
             if !is_due(suspect) {
                 return true;
             }
+            // Without evidence from other checks, a difference counts unless it has varied or looks like
+            // noise.
             let is_steady =
                 is_repeatable(&suspect.function).unwrap_or(!*has_varied && suspect.looks_like.is_none());
             let verdict =
                 if suspect.is_repeated || is_steady { Verdict::Outdated } else { Verdict::NotRepeatable };
             judged.push((verdict, suspect.clone()));
-            (suspect.answers, *is_outdated) = (0, verdict == Verdict::Outdated);
+            // The copy carries the answers so far, which must not be counted again.
+            suspect.answers = 0;
+            *is_outdated = verdict == Verdict::Outdated;
             *is_outdated && is_served(suspect)
         });
         judged

@@ -11,7 +11,7 @@ use crate::base::sort::sort_by;
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Tree {
     Leaf(String),
-    /// With whether it is an `f32`.
+    /// The text of a float, and whether it is an `f32`.
     Float(String, bool),
     List(Vec<Tree>),
     /// The name of a variant, or none, and the parts by their step in a path, such as `.name`. They are
@@ -39,10 +39,6 @@ impl Tree {
 
 impl fmt::Display for Tree {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let named = |(step, part): &(String, Self)| match step.trim_start_matches('.') {
-            "" => part.to_string(),
-            name => format!("{name}: {part}"),
-        };
         match self {
             Self::Leaf(text) | Self::Float(text, _) => f.write_str(text),
             Self::List(items) => {
@@ -55,6 +51,15 @@ impl fmt::Display for Tree {
     }
 }
 
+/// The text of a part, after its name if it has one.
+fn named((step, part): &(String, Tree)) -> String {
+    match step.trim_start_matches('.') {
+        "" => part.to_string(),
+        name => format!("{name}: {part}"),
+    }
+}
+
+/// A serializer that builds the tree of one value, and collects the parts of that value.
 #[derive(Default)]
 struct Builder {
     variant: &'static str,
@@ -68,7 +73,8 @@ type Name = &'static str;
 
 impl Builder {
     fn add<T: Serialize + ?Sized>(&mut self, step: String, part: &T) -> fmt::Result {
-        Tree::of(part).map(|part| self.parts.push((step, part)))
+        self.parts.push((step, Tree::of(part)?));
+        Ok(())
     }
 
     fn sorted(mut self) -> Tree {
@@ -174,6 +180,7 @@ macro_rules! with_parts {
             type Error = Error;
 
             fn $method<T: Serialize + ?Sized>(&mut self, $($name: Name,)? part: &T) -> fmt::Result {
+                // The first element is the name if the macro was given one, and else the position.
                 let [step, ..] = [$($name.to_owned(),)? self.parts.len().to_string()];
                 self.add(format!(".{step}"), part)
             }
@@ -209,7 +216,8 @@ impl ser::SerializeMap for Builder {
     type Error = Error;
 
     fn serialize_key<T: Serialize + ?Sized>(&mut self, key: &T) -> fmt::Result {
-        Tree::of(key).map(|key| self.key = key.to_string())
+        self.key = Tree::of(key)?.to_string();
+        Ok(())
     }
 
     fn serialize_value<T: Serialize + ?Sized>(&mut self, value: &T) -> fmt::Result {

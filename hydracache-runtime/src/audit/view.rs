@@ -23,11 +23,13 @@ pub struct View {
 
 // The program may never call these traits itself, so it does not get their panics.
 impl View {
+    /// `None` if `Serialize` fails or panics.
     pub(crate) fn serialized(value: &dyn Serialize) -> Option<Self> {
         let tree = catch_unwind(AssertUnwindSafe(|| Tree::of(value))).ok()?.ok()?;
         Some(Self { tree, is_partial: false })
     }
 
+    /// `None` if `Debug` panics, prints too much, or shows no data.
     pub(crate) fn printed(value: &dyn Debug) -> Option<Self> {
         let (tree, is_partial) = catch_unwind(AssertUnwindSafe(|| printed::tree_of(value))).ok()??;
         Some(Self { tree, is_partial })
@@ -73,8 +75,11 @@ pub(crate) struct Views {
 }
 
 impl Views {
+    /// Records what a run of the loader has shown. For the first check, the run before is the load.
     pub(super) fn add_run(&mut self, digest: u64) {
-        self.is_steady |= self.latest.replace(digest).or(self.loaded) == Some(digest);
+        let before = self.latest.or(self.loaded);
+        self.is_steady |= before == Some(digest);
+        self.latest = Some(digest);
     }
 
     /// Whether a run has differed, and only another one can tell why.

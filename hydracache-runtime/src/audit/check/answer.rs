@@ -5,33 +5,70 @@ use crate::audit::{Auditor, Comparison, Fingerprint, KeyGap, Suspect};
 use crate::base::sync::Arc;
 use crate::base::time::clock::Tick;
 use crate::dependency::{Kind, Reads, name_prefix};
+use crate::engine::Claim;
 use crate::engine::Function;
 use crate::engine::context::frame::audit_scope;
 use crate::engine::{AuditScope, Purpose};
-use crate::engine::{Claim, SourceChoice};
 use crate::entry::Entry;
 use crate::entry::cached::Source;
 use crate::key::{covers, without_version};
 
-/// The name under which the answers for a key are counted.
+/// The name under which the answers for a key are counted: that of its function, or else its first segment.
 pub(super) fn name_of<'a>(function: Option<&'a dyn Function>, key: &'a str) -> &'a str {
-    function.map_or_else(
-        || Some(name_prefix(key)).filter(|first| !first.is_empty()).unwrap_or("direct calls"),
-        Function::name,
-    )
+    if let Some(function) = function {
+        return function.name();
+    }
+    let first_segment = name_prefix(key);
+    if first_segment.is_empty() { "direct calls" } else { first_segment }
 }
 
 /// An error of the loader in a check.
 #[derive(Clone)]
 pub(super) struct SourceError {
-    /// Whether it says that the value is gone, and not that the source is down. `None` if the function does
-    /// not tell.
-    pub(super) is_answer: Option<bool>,
+    pub(super) meaning: ErrorMeaning,
     pub(super) text: String,
 }
 
-/// What one run of the loader says about the cached value. `Ok(None)`: the two cannot be compared.
-pub(super) type Outcome = Result<Option<Comparison>, SourceError>;
+/// What an error of the loader says about the source.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum ErrorMeaning {
+    /// The error is the answer of the source: the value is gone.
+    Answer,
+    /// The source is down.
+    Outage,
+    /// The function does not tell its errors apart.
+    Unknown,
+}
+
+/// What one run of the loader says about the cached value.
+pub(super) enum Outcome {
+    Compared(Comparison),
+    NotComparable,
+    Failed(SourceError),
+}
+
+impl Outcome {
+    /// Whether the loader has returned a value that differs from the cached one.
+    pub(super) fn differs(&self) -> bool {
+        matches!(self, Self::Compared(Comparison::Differs(_)))
+    }
+
+    /// Whether the loader has returned an error of which nobody knows if it is an outage.
+    pub(super) fn is_unknown_error(&self) -> bool {
+        matches!(self, Self::Failed(SourceError { meaning: ErrorMeaning::Unknown, .. }))
+    }
+}
+
+/// What the runs of the loader after the first one have shown.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum FurtherRuns {
+    /// There were none, or the latest one was stopped.
+    Missing,
+    /// All of them had the result of the first run.
+    Agreed,
+    /// One of them had another result.
+    Varied,
+}
 
 /// An answer that is checked.
 pub(super) struct Answer {
@@ -44,8 +81,9 @@ pub(super) struct Answer {
     pub(super) function: Option<&'static dyn Function>,
     /// The arguments of the hit that are not in its key.
     pub(super) outside_key: Vec<(&'static str, Option<Fingerprint>)>,
+    /// A write that invalidates the entry was running when the check began.
     had_open_write: bool,
-    /// Those of the round before the loader ran.
+    /// How many differences the scope had counted before the loader ran.
     pub(super) differences: u32,
 }
 
@@ -60,16 +98,15 @@ impl Answer {
         let audit_scope =
             AuditScope::within(audit_scope(), if is_dry_run { Purpose::DryRun } else { Purpose::Check });
         if claim.settings.lag != 0 {
-            // The tier has not reported the changes before the entry, so the last may have been just before
-            // it.
-            claim.prepare_choice(
-                &entry.tags,
-                claim.engine.uses_second_tier().then_some(entry.created),
-                false,
-            );
+            // A second tier has not reported the changes before the entry. So the last one may have been just
+            // before its load.
+            let may_have_changed = claim.engine.uses_second_tier().then_some(entry.created);
+            claim.prepare_choice(&entry.tags, may_have_changed, false);
         }
         let is_test = auditor(&claim.engine).is_some_and(Auditor::is_test);
-        let reads = (is_test && claim.settings.independent).then(|| Reads::new(claim.engine.version_table()));
+        // An independent entry has no dependencies, so only the check can see what it is made of.
+        let needs_reads = is_test && claim.settings.independent;
+        let reads = if needs_reads { Some(Reads::new(claim.engine.version_table())) } else { None };
         Self {
             had_open_write: has_open_write(&claim.engine, claim.key.as_str(), &entry),
             claim: Arc::clone(claim),
@@ -99,6 +136,7 @@ impl Answer {
             && !is_explained(&self.claim.engine, &self.suspect())
     }
 
+    /// The answer as a suspect, noticed now. The caller adds what differs.
     pub(super) fn suspect(&self) -> Suspect {
         Suspect {
             function: self.name().to_owned(),
@@ -118,27 +156,36 @@ impl Answer {
 
     /// Whether the load or the check may have read a source that lacked the latest write.
     fn is_within_lag(&self) -> bool {
-        let may_lack = |choice: &Arc<SourceChoice>| {
-            !choice.took_only_primary() && self.claim.read_stamp.at < choice.unsettled_until()
-        };
-        self.entry.is_provisional() || self.claim.choice().is_some_and(may_lack)
-    }
-
-    pub(super) fn is_accepted(&self) -> bool {
-        let is_protected =
-            || self.entry.tags.count() > 0 || self.function.is_some_and(Function::is_named_by_a_write);
-        match self.auditor().settings.max_age {
-            Some(limit) => self.claim.engine.now().since(self.entry.created) <= limit,
-            None if self.entry.fresh_until() == Tick::NEVER => false,
-            None => (!is_protected() && !self.has_other_argument()) || self.may_lag(),
+        if self.entry.is_provisional() {
+            return true;
         }
+        let Some(choice) = self.claim.choice() else { return false };
+        !choice.took_only_primary() && self.claim.read_stamp.at < choice.unsettled_until()
     }
 
+    /// Whether a test tolerates that this answer is outdated. See [`Audit::max_age`](crate::Audit::max_age).
+    pub(super) fn is_accepted(&self) -> bool {
+        if let Some(limit) = self.auditor().settings.max_age {
+            return self.claim.engine.now().since(self.entry.created) <= limit;
+        }
+        // Without a time to live, the answer would stay outdated for ever.
+        if self.entry.fresh_until() == Tick::NEVER {
+            return false;
+        }
+        // With a tag, or a write that names the function, the program means to invalidate the entry.
+        let is_protected =
+            self.entry.tags.count() > 0 || self.function.is_some_and(Function::is_named_by_a_write);
+        let relies_on_ttl = !is_protected && !self.has_other_argument();
+        relies_on_ttl || self.may_lag()
+    }
+
+    /// Why the key may be at fault for a difference, if the arguments give a reason.
     pub(super) fn key_gap(&self) -> Option<KeyGap> {
         KeyGap::find(self.auditor().facts_of(&self.entry).as_ref(), &self.outside_key)
     }
 
-    /// No time to live excuses the value of another call.
+    /// Whether the load had another argument than this hit. No time to live excuses the value of another
+    /// call.
     fn has_other_argument(&self) -> bool {
         matches!(self.key_gap(), Some(KeyGap::Differs(_)))
     }
@@ -150,10 +197,14 @@ impl Answer {
             || self.has_replaced_part()
     }
 
-    /// Whether a value that it was made of has been refreshed since, or evicted and loaded again.
+    /// Whether a value that the entry was made of has been refreshed since, or evicted and loaded again.
     fn has_replaced_part(&self) -> bool {
-        let finished = self.auditor().facts_of(&self.entry).map(|load| load.finished).filter(|at| *at > 0);
-        let Some((dependencies, finished)) = self.entry.dependencies().zip(finished) else { return false };
+        let finished = match self.auditor().facts_of(&self.entry) {
+            Some(load) if load.finished > 0 => load.finished,
+            _ => return false,
+        };
+        let Some(dependencies) = self.entry.dependencies() else { return false };
+        // Of the values that the check has read, these were loaded after the entry.
         self.audit_scope.loaded_since(finished).iter().any(|key| {
             let key = without_version(key.as_str());
             dependencies.any(|kind, text| matches!(kind, Kind::Key | Kind::KeyPrefix) && covers(text, &key))

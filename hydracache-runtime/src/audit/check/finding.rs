@@ -37,11 +37,13 @@ impl Finding<'_> {
         self.parts.iter().map(ToString::to_string).collect::<Vec<_>>().join("\n    ")
     }
 
-    /// For a test. It contains values.
+    /// The message with which a test fails. Unlike a report, it contains values.
     pub(super) fn message(&self) -> String {
         let Answer { claim, entry, function, source, audit_scope, .. } = self.answer;
-        let who = function
-            .map_or_else(|| format!("the cache `{}`", claim.engine.config().name), ToString::to_string);
+        let who = match function {
+            Some(function) => function.to_string(),
+            None => format!("the cache `{}`", claim.engine.config().name),
+        };
         let does = if audit_scope.is_replay() { "holds" } else { "returned" };
         let when = if audit_scope.is_replay() { " after a write" } else { "" };
         let how = match (source, entry.stored_by()) {
@@ -64,9 +66,10 @@ impl Finding<'_> {
         )
     }
 
+    /// The finding as a report shows it, without any values.
     pub(super) fn for_report(&self) -> AuditFinding {
         let key = self.answer.claim.key.as_str();
-        // It names no write. The culprit is seldom in the journal, and unrelated rows have equal ids.
+        // A report names no write. The culprit is seldom in the journal, and unrelated rows have equal ids.
         let likely_write = match self.answer.key_gap() {
             Some(KeyGap::Differs(argument)) => format!("a key without `{argument}`"),
             _ => "a change of the source that has not invalidated this entry".to_owned(),
@@ -77,24 +80,26 @@ impl Finding<'_> {
 
     /// What the difference looks like, if no part of it looks like a change of the source.
     pub(super) fn looks_like(&self) -> Option<&'static str> {
-        self.parts.first()?.looks_like.filter(|_| self.parts.iter().all(|part| part.looks_like.is_some()))
+        let is_all_noise = self.parts.iter().all(|part| part.looks_like.is_some());
+        if is_all_noise { self.parts.first()?.looks_like } else { None }
     }
 
-    /// The likeliest comes first.
+    /// The fixes for all possible causes. The likeliest comes first.
     fn cures(&self) -> Vec<String> {
-        let (mut cures, is_annotated) = (vec![self.invalidation()], self.answer.function.is_some());
+        let mut cures = vec![self.invalidation()];
+        let is_annotated = self.answer.function.is_some();
         if has_triggers(&self.answer.claim.engine) {
             cures.push(TRIGGERS.to_owned());
         }
         if let Some(lag) = self.lag() {
-            cures.insert(usize::from(self.writes().next().is_some()), lag);
+            cures.insert(self.place_of_guess(), lag);
         }
         match self.answer.key_gap() {
             Some(KeyGap::Differs(argument)) => cures.insert(0, format!(
                 "this call has another `{argument}` than the load had, but the same key; if the result depends on it, add \
                  it to the key"
             )),
-            Some(KeyGap::Partial(argument)) => cures.insert(usize::from(self.writes().next().is_some()), format!(
+            Some(KeyGap::Partial(argument)) => cures.insert(self.place_of_guess(), format!(
                 "the key has only a part of `{argument}`; if the result depends on another part, add that to the key (with \
                  `Debug` on its type, the audit can tell)"
             )),
@@ -127,10 +132,18 @@ impl Finding<'_> {
         cures
     }
 
+    /// Where a cure without firm evidence goes in the list. If there was a write since the load, that write
+    /// is the likelier cause, and the first cure keeps its place.
+    fn place_of_guess(&self) -> usize {
+        let has_write = self.writes().next().is_some();
+        usize::from(has_write)
+    }
+
     /// The fix for an entry that was loaded shortly after a write had invalidated it.
     fn lag(&self) -> Option<String> {
         let Answer { claim, entry, audit_scope, .. } = self.answer;
-        // A replay finds what the write just before it has changed, and no lag outlasts a forgotten tag.
+        // A value that was put has not been read from the source. A replay finds what the write just before
+        // it has changed, so the cause is a forgotten tag, which no lag cures.
         if entry.stored_by() == StoredBy::Put || audit_scope.is_replay() {
             return None;
         }
@@ -141,6 +154,7 @@ impl Finding<'_> {
         let write = before.find(|event| follows_a_write(event) && event.reaches(&claim.key, &facts))?;
         let after = entry.created.since(write.tick);
         let lag = Duration::from_nanos(claim.settings.lag);
+        // An earlier load was covered by the `lag`, and a much later one has seen the write.
         if !(lag..lag + USUAL_LAG).contains(&after) {
             return None;
         }
@@ -159,13 +173,15 @@ impl Finding<'_> {
 
     /// The invalidations of the cache since the load. The latest comes first.
     fn writes(&self) -> impl Iterator<Item = Arc<JournalEvent>> {
-        let (cache, loaded) = (self.answer.claim.engine.id(), self.answer.entry.created);
+        let cache = self.answer.claim.engine.id();
+        let loaded = self.answer.entry.created;
         let all = journal::after(0).into_iter().rev();
         all.filter(move |event| {
             event.cache == cache && event.tick >= loaded && target_of(event).is_some_and(is_for_people)
         })
     }
 
+    /// Says who has invalidated what.
     fn sentence(&self, event: &JournalEvent) -> String {
         let Happened::Invalidated { scope, target, by, .. } = &event.what else { return String::new() };
         let who = match by {
@@ -185,6 +201,8 @@ impl Finding<'_> {
         format!("{who} invalidated {what} `{}`", unescaped(target))
     }
 
+    /// The fix for a write that has not invalidated the entry: one of its tags, the likeliest first, or its
+    /// key.
     fn invalidation(&self) -> String {
         let key = self.answer.claim.key.as_str();
         // A `DbCache` adds its namespace to the keys and tags that it is given.
@@ -210,17 +228,18 @@ impl Finding<'_> {
         }
     }
 
-    /// `prefix` is that of the tags of a `DbCache`.
+    /// What hints at the forgotten tag. `prefix` is what a `DbCache` puts before its tags, and is cut off.
     fn clues(&self, prefix: &str) -> Clues {
         let writes: Vec<_> = self.writes().take(MAX_WRITES).collect();
         let writer = writes.iter().find_map(|write| match &write.what {
             Happened::Invalidated { by: Author::Code(place), .. } => self.answer.function?.write_at(place),
             _ => None,
         });
+        let writer = writer.and_then(|path| path.rsplit(':').next()).unwrap_or_default();
         let targets = writes.iter().filter_map(|write| target_of(write));
         Clues {
             fields: self.parts.iter().map(|part| part.path.as_str()).collect::<Vec<_>>().join(" "),
-            writer: writer.iter().filter_map(|path| path.rsplit(':').next()).collect(),
+            writer: writer.to_owned(),
             invalidated: targets
                 .map(|target| target.strip_prefix(prefix).unwrap_or(target).to_owned())
                 .collect(),

@@ -25,7 +25,9 @@ impl Clues {
                 mentions(&self.writer, name),
                 self.invalidated.iter().any(has_id),
             ];
-            Reverse((clues.iter().filter(|holds| **holds).count(), clues))
+            // More clues win. Between equally many, the one that is listed first does.
+            let count = clues.iter().filter(|holds| **holds).count();
+            Reverse((count, clues))
         });
     }
 }

@@ -4,6 +4,7 @@ use std::task::{Context, Poll, ready};
 
 use futures_util::future::BoxFuture;
 
+use super::answer::{FurtherRuns, Outcome};
 use super::run::{Check, Trial};
 use crate::base::sync::Arc;
 use crate::engine::BulkCheck;
@@ -12,34 +13,49 @@ use crate::engine::interfaces::loader::{BulkLoader, Cancel};
 use crate::entry::Unfinished;
 
 pub(super) struct CheckingMany {
+    /// Each check with the position of its key in the call.
     checks: Vec<(usize, Check)>,
+    /// Set once the loader has begun.
     trial: Option<Trial>,
+    /// Set once the loader has returned. The future has taken the checks.
     verdict: Option<BoxFuture<'static, ByPosition>>,
 }
 
+/// How the run of the loader has ended.
+#[derive(Clone, Copy)]
+enum Ended {
+    WithRows,
+    WithError,
+    /// The loader was not started, or was stopped.
+    WithoutResult,
+}
+
 impl CheckingMany {
-    /// There must be a check.
+    /// `checks` must not be empty.
     pub(super) fn new(mut checks: Vec<(usize, Check)>) -> Self {
-        let (audit_scope, reads) =
-            (Arc::clone(&checks[0].1.answer.audit_scope), checks[0].1.answer.reads.clone());
+        // The loader runs once, in the frame of the first check. So all checks must see what that frame
+        // records, and its choice of a source must be right for all keys.
+        let first = &checks[0].1.answer;
+        let audit_scope = Arc::clone(&first.audit_scope);
+        let reads = first.reads.clone();
         for (_, check) in &mut checks {
             check.answer.audit_scope = Arc::clone(&audit_scope);
             check.answer.reads.clone_from(&reads);
         }
         if let Some(choice) = checks[0].1.answer.claim.choice() {
-            checks
-                .iter()
-                .filter_map(|(_, check)| check.answer.claim.choice())
-                .for_each(|other| choice.include(other));
+            for other in checks.iter().filter_map(|(_, check)| check.answer.claim.choice()) {
+                choice.include(other);
+            }
         }
         Self { checks, trial: None, verdict: None }
     }
 
-    /// Whether the loader has returned rows. `None` if it was not needed, or was stopped.
-    fn poll_loader(&mut self, loader: &mut dyn BulkLoader, context: &mut Context<'_>) -> Poll<Option<bool>> {
-        let (first, is_new) = (&self.checks[0].1, self.trial.is_none());
+    /// Polls the loader. The first poll starts it for all keys, unless one of the checks is not wanted.
+    fn poll_loader(&mut self, loader: &mut dyn BulkLoader, context: &mut Context<'_>) -> Poll<Ended> {
+        let first = &self.checks[0].1;
+        let is_new = self.trial.is_none();
         if is_new && !self.checks.iter().all(|(_, check)| check.is_wanted()) {
-            return Poll::Ready(None);
+            return Poll::Ready(Ended::WithoutResult);
         }
         let trial = self.trial.get_or_insert_with(|| first.trial());
         let returned = ready!(trial.poll(first, context, |context| {
@@ -48,10 +64,14 @@ impl CheckingMany {
             }
             loader.poll(context)
         }));
-        if returned.is_none() {
-            trial.cancel(loader.body());
-        }
-        Poll::Ready(returned)
+        Poll::Ready(match returned {
+            Some(true) => Ended::WithRows,
+            Some(false) => Ended::WithError,
+            None => {
+                trial.cancel(loader.body());
+                Ended::WithoutResult
+            }
+        })
     }
 }
 
@@ -65,12 +85,13 @@ impl BulkCheck for CheckingMany {
             if let Some(verdict) = &mut self.verdict {
                 return verdict.as_mut().poll(context).map(Ok);
             }
-            let Some(has_rows) = ready!(self.poll_loader(loader, context)) else {
-                return Poll::Ready(Ok(self
-                    .checks
-                    .iter()
-                    .map(|(at, check)| (*at, check.cached().entry))
-                    .collect()));
+            let has_rows = match ready!(self.poll_loader(loader, context)) {
+                Ended::WithRows => true,
+                Ended::WithError => false,
+                Ended::WithoutResult => {
+                    let cached = self.checks.iter().map(|(at, check)| (*at, check.cached().entry));
+                    return Poll::Ready(Ok(cached.collect()));
+                }
             };
             self.verdict = Some(judge(std::mem::take(&mut self.checks), has_rows, loader)?);
         }
@@ -83,24 +104,31 @@ impl BulkCheck for CheckingMany {
     }
 }
 
-/// Compares the result of the loader with each cached value. The future counts the outcomes.
+/// Compares the result of the loader with each cached value. That happens at once, because a loader has its
+/// result only during one poll.
+///
+/// The future counts the outcomes, and returns what the caller gets: the cached values, or in a dry run the
+/// rows of the loader. Only a dry run passes an error of the loader on.
 fn judge(
     checks: Vec<(usize, Check)>,
     has_rows: bool,
     loader: &mut dyn BulkLoader,
 ) -> Result<BoxFuture<'static, ByPosition>, Failure> {
-    let (first, mut outcomes) = (&checks[0].1, Vec::new());
+    let first = &checks[0].1;
     if !has_rows && first.is_dry_run() {
         for (_, check) in &checks {
-            check.answer.judge(Err(check.examine(loader.error())), None);
+            check.answer.judge(Outcome::Failed(check.examine(loader.error())), FurtherRuns::Missing);
         }
         return Err(Failure::Loader);
     }
-    let error = (!has_rows).then(|| first.examine(loader.error()));
+    let error = if has_rows { None } else { Some(first.examine(loader.error())) };
+    let mut outcomes = Vec::new();
     for (at, check) in checks {
         let now = if has_rows { loader.take_row(at) } else { None };
-        let outcome =
-            error.clone().map_or_else(|| Ok(check.compare_with(now.as_ref().map(Unfinished::value))), Err);
+        let outcome = match &error {
+            Some(error) => Outcome::Failed(error.clone()),
+            None => check.compare_with(now.as_ref().map(Unfinished::value)),
+        };
         let value =
             if check.is_dry_run() { now.map(Unfinished::without_expiry) } else { check.cached().entry };
         outcomes.push((at, value, check, outcome));
@@ -108,7 +136,7 @@ fn judge(
     Ok(Box::pin(async move {
         let mut found = Vec::new();
         for (at, value, check, outcome) in outcomes {
-            check.conclude(outcome, None).await;
+            check.conclude(outcome, FurtherRuns::Missing).await;
             found.push((at, value));
         }
         found

@@ -58,10 +58,16 @@ impl Checker for Auditor {
         entry: &Entry,
     ) -> bool {
         // In a dry run, each call runs its loader anyway.
-        self.is_dry_run()
-            || (is_next(self, key, entry)
-                && self.admits(name_of(function, key.as_str()), engine.now())
-                && function.is_none_or(Function::is_audited))
+        if self.is_dry_run() {
+            return true;
+        }
+        // Both steps count the hit, also that of a function with `audit = false`. Without `admits`, the pace
+        // of a sample would stay due for each further hit.
+        if !is_next(self, key, entry) {
+            return false;
+        }
+        let is_admitted = self.admits(name_of(function, key.as_str()), engine.now());
+        is_admitted && function.is_none_or(Function::is_audited)
     }
 
     fn check(&self, answer: Checked) -> Box<dyn engine::Check> {
@@ -79,8 +85,12 @@ impl Checker for Auditor {
         let told = AuditArguments::of(told.as_ref());
         let Arguments { outside_key, kept } = told.map(AuditArguments::take_arguments).unwrap_or_default();
         let replay = replay_of(claim, *function, kept);
+        // For an entry that is made of others, a test needs `finished` to see which of them are newer.
         let has_parts = self.is_test() && entry.dependencies().is_some();
-        let loaded = function.and_then(|function| digest_of_view(self, function, told?, entry));
+        let loaded = match (function, told) {
+            (Some(function), Some(told)) => digest_of_view(self, *function, told, entry),
+            _ => None,
+        };
         if has_parts || replay.is_some() || loaded.is_some() || !outside_key.is_empty() {
             let facts = LoadFacts {
                 finished: next_id(),
@@ -88,6 +98,8 @@ impl Checker for Auditor {
                 replay,
                 views: Views { loaded, ..Views::default() },
             };
+            // The earlier facts may hold arguments of the user, so they are returned and dropped after the
+            // lock.
             self.record_load(entry.reading, |known| std::mem::replace(known, facts));
         }
     }
@@ -97,7 +109,8 @@ impl Checker for Auditor {
     }
 }
 
-/// It tells a later check whether the value changes by itself.
+/// The digest of a value that has just been loaded, if it is compared by its view. The digest tells a later
+/// check whether the value changes by itself.
 fn digest_of_view(
     auditor: &Auditor,
     function: &dyn Function,
@@ -105,26 +118,38 @@ fn digest_of_view(
     entry: &Entry,
 ) -> Option<u64> {
     let Comparer::ByView(show) = told.compare? else { return None };
-    let is_wanted =
-        function.is_audited() && !entry.stored.is_failure() && auditor.admits_view(function.name());
-    Some(is_wanted.then(|| show(entry.value()))??.digest())
+    if !function.is_audited() || entry.stored.is_failure() {
+        return None;
+    }
+    let is_admitted = auditor.admits_view(function.name());
+    if !is_admitted {
+        return None;
+    }
+    let view = show(entry.value())?;
+    Some(view.digest())
 }
 
+/// Counts a hit, and returns whether its turn for a check has come.
 fn is_next(auditor: &Auditor, key: KeyRef<'_>, entry: &Entry) -> bool {
-    audit_scope().map_or_else(
-        || auditor.is_due(),
-        |scope| {
-            scope.see(key, AuditScope::load_of(entry)) && (scope.purpose != Purpose::Load || auditor.is_due())
-        },
-    )
+    let Some(scope) = audit_scope() else { return auditor.is_due() };
+    // A scope checks each key once, or a recursion would take quadratic time.
+    let is_new = scope.see(key, AuditScope::load_of(entry));
+    if !is_new {
+        return false;
+    }
+    // Inside a check, all hits are checked. That finds the innermost function that is outdated.
+    let is_in_check = scope.purpose != Purpose::Load;
+    is_in_check || auditor.is_due()
 }
 
+/// What a test needs to repeat the call of this claim. `None` unless a function has `kept` its arguments.
 fn replay_of(
     claim: &Claim,
     function: Option<&'static dyn Function>,
     kept: Option<(KeptArguments, Rerun)>,
 ) -> Option<Arc<Replay>> {
-    let ((arguments, rerun), function) = (kept?, function?.name());
+    let (arguments, rerun) = kept?;
+    let function = function?.name();
     let origin = Origin::of(TaskScope::current_runtime().as_ref());
     Some(Arc::new(Replay {
         function,

@@ -39,7 +39,8 @@ thread_local! {
     static RUNNING: RefCell<BTreeMap<u64, Repetition<'static>>> = RefCell::default();
 }
 
-/// Call it after the invalidations of a write.
+/// Repeats the cached calls of the current test, if there is one. Call this after the invalidations of a
+/// write.
 #[inline]
 pub(crate) async fn replay_after_write() {
     if process::is_used() {
@@ -47,7 +48,7 @@ pub(crate) async fn replay_after_write() {
     }
 }
 
-/// The same on a thread that may block.
+/// As [`replay_after_write`], on a thread that may block.
 #[inline]
 pub(crate) fn replay_after_write_blocking() {
     if process::is_used() {
@@ -55,10 +56,13 @@ pub(crate) fn replay_after_write_blocking() {
     }
 }
 
-/// `stops_runtime`: the write blocks the only thread of its runtime, whose timers and sockets then stand
-/// still.
+/// Repeats the calls of the current test in all audited caches.
+///
+/// `stops_runtime` says that the write blocks the only thread of its runtime. Timers and sockets then stand
+/// still, so async calls are left out.
 async fn replay_all(stops_runtime: bool) {
-    // The write around this one has not invalidated yet, and a loader holds the claim of its key.
+    // Nothing is repeated inside another write, which has not invalidated yet, or inside a loader, which
+    // holds the claim of its key.
     if frame::with_writes(|_| ()).is_some() || frame::audit_scope().is_some() {
         return;
     }
@@ -72,55 +76,64 @@ async fn replay_all(stops_runtime: bool) {
                 Rerun::Awaited(_) => !stops_runtime,
                 Rerun::Blocking(_) => !IN_BROWSER,
             };
-            if can_run
-                && left > 0
-                && !auditor.is_stuck(call.function)
-                && would_hit(&engine, auditor, load, &call)
-            {
-                left -= 1;
-                let limit = TIME_LIMIT + auditor.grace;
-                let mut returned = replay(&call, &scopes, limit).await;
-                let is_in_doubt = || auditor.is_in_doubt(load) && would_hit(&engine, auditor, load, &call);
-                if returned.is_some() && is_in_doubt() {
-                    returned = replay(&call, &new_scopes(), limit).await;
-                    if is_in_doubt() {
-                        process::record_not_comparable(call.function);
-                    }
+            let is_wanted = can_run && left > 0 && !auditor.is_stuck(call.function);
+            if !is_wanted || !would_hit(&engine, auditor, load, &call) {
+                continue;
+            }
+            left -= 1;
+            let limit = TIME_LIMIT + auditor.grace;
+            let mut returned = replay(&call, &scopes, limit).await;
+            // A view that has differed needs a second run, to tell an old value from one that always varies.
+            // The scopes have seen the key, so only new ones check it again.
+            let is_in_doubt = || auditor.is_in_doubt(load) && would_hit(&engine, auditor, load, &call);
+            if returned.is_some() && is_in_doubt() {
+                returned = replay(&call, &new_scopes(), limit).await;
+                if is_in_doubt() {
+                    process::record_not_comparable(call.function);
                 }
-                if returned.is_none() {
-                    auditor.record_stuck(call.function);
-                    eprintln!(
-                        "hydracache: `{}` is not checked after writes: its body did not return in time, and may wait for a lock \
-                         or a connection that the caller of the write holds",
-                        call.function
-                    );
-                }
+            }
+            if returned.is_none() {
+                give_up(auditor, call.function);
             }
         }
     }
 }
 
-/// Each of them checks a key once.
+/// Leaves a function out of all further replays, because each would wait for the time limit again.
+fn give_up(auditor: &Auditor, function: &'static str) {
+    auditor.record_stuck(function);
+    eprintln!(
+        "hydracache: `{function}` is not checked after writes: its body did not return in time, and may wait for a lock \
+         or a connection that the caller of the write holds"
+    );
+}
+
+/// The scopes for trials on another thread, and for replays on this one. Each scope checks a key only once.
 fn new_scopes() -> [Arc<AuditScope>; 2] {
     [Purpose::Trial, Purpose::Replay].map(AuditScope::new)
 }
 
+/// Whether the call would hit the value of this `load`, which is no suspect yet. Any other call would load or
+/// refresh, and so change the cache of the test. If the entry is gone, its load is forgotten.
 fn would_hit(engine: &Engine, auditor: &Auditor, load: u64, call: &Replay) -> bool {
-    let Some(entry) = engine.peek_valid(call.key.as_ref()).filter(|entry| entry.reading == load) else {
-        auditor.forget_load(load);
-        return false;
+    let entry = match engine.peek_valid(call.key.as_ref()) {
+        Some(entry) if entry.reading == load => entry,
+        _ => {
+            auditor.forget_load(load);
+            return false;
+        }
     };
     !entry.stored.is_failure()
         && entry.decide(&call.policy, || engine.now()) == Decision::Hit
         && !auditor.is_suspect(&call.key, &entry)
 }
 
-/// `None` if the call takes too long.
+/// Repeats one call, whose hit is then checked. `None` if the call takes longer than `limit`.
 async fn replay(call: &Arc<Replay>, [trial, scope]: &[Arc<AuditScope>; 2], limit: Duration) -> Option<()> {
-    let frame = |scope| Frame::EMPTY.in_scope(TaskScope::current()).for_audit(scope);
     match call.rerun {
         Rerun::Awaited(rerun) => {
-            let (call, mut frame) = (Arc::clone(call), frame(scope));
+            let call = Arc::clone(call);
+            let mut frame = frame_for(scope);
             on_this_thread(move || async move {
                 let mut run = std::pin::pin!(async { rerun(&call.arguments)?.await });
                 let run = poll_fn(|context| {
@@ -131,26 +144,38 @@ async fn replay(call: &Arc<Replay>, [trial, scope]: &[Arc<AuditScope>; 2], limit
             .await
         }
         Rerun::Blocking(rerun) => {
-            let (before, copy, mut on_trial) = (trial.differences(), Arc::clone(call), frame(trial));
+            // A blocking call can have a time limit only on another thread, so it is tried there first.
+            let before = trial.differences();
+            let copy = Arc::clone(call);
+            let mut on_trial = frame_for(trial);
             let ended = on_other_thread(move || _ = contained(&mut on_trial, || rerun(&copy.arguments)));
             first_of(ended, system_sleep(limit)).await?.ok()?;
-            // The other thread lacks the thread-locals of the test, so only this one can tell.
+            // The other thread lacks the thread-locals of the test, so a difference there proves nothing. The
+            // call has returned in time, and can now run here.
             if trial.differences() != before {
-                contained(&mut frame(scope), || rerun(&call.arguments));
+                contained(&mut frame_for(scope), || rerun(&call.arguments));
             }
             Some(())
         }
     }
 }
 
-/// The write has not asked for this call, so it does not get its panic either.
+/// The frame of a repeated call. It has nothing of the write but the scope of its task.
+fn frame_for(scope: &Arc<AuditScope>) -> Frame {
+    Frame::EMPTY.in_scope(TaskScope::current()).for_audit(scope)
+}
+
+/// Runs `call` in the frame, and returns `None` if it panics. The write has not asked for this call, so it
+/// must not get its panic either.
 fn contained<R>(frame: &mut Frame, call: impl FnOnce() -> R) -> Option<R> {
     catch_unwind(AssertUnwindSafe(|| frame.enter(call))).ok()
 }
 
+/// Runs `work` on a new thread, inside the current tokio runtime. The result tells when it has ended.
 fn on_other_thread(work: impl FnOnce() + Send + 'static) -> oneshot::Receiver<()> {
-    let ((end, ended), runtime) = (oneshot::channel(), Handle::try_current().ok());
-    // Without a thread, `end` is dropped.
+    let (end, ended) = oneshot::channel();
+    let runtime = Handle::try_current().ok();
+    // If no thread can be started, `end` is dropped, and the receiver gets an error.
     let _ = thread::Builder::new().name("hydracache-audit".into()).spawn(move || {
         let _runtime = runtime.as_ref().map(Handle::enter);
         work();
@@ -159,7 +184,8 @@ fn on_other_thread(work: impl FnOnce() + Send + 'static) -> oneshot::Receiver<()
     ended
 }
 
-/// Awaits a future that is not `Send` in one that is.
+/// Awaits a future that is not `Send` in one that is. The future stays in [`RUNNING`], and this one holds
+/// only its number.
 async fn on_this_thread<F: Future<Output = Option<()>> + 'static>(make: impl FnOnce() -> F) -> Option<()> {
     struct Slot(u64);
     impl Drop for Slot {
@@ -167,16 +193,19 @@ async fn on_this_thread<F: Future<Output = Option<()>> + 'static>(make: impl FnO
             let _future = RUNNING.try_with(|all| all.borrow_mut().remove(&self.0));
         }
     }
-    // Only a task of a browser or a current-thread runtime is sure to stay on its thread.
-    if !IN_BROWSER
-        && !Handle::try_current()
-            .is_ok_and(|runtime| runtime.runtime_flavor() == RuntimeFlavor::CurrentThread)
-    {
+    // Only a task of a browser or a current-thread runtime is sure to stay on its thread. Any other task
+    // blocks its thread until the future has returned.
+    let stays_on_thread = IN_BROWSER
+        || Handle::try_current()
+            .is_ok_and(|runtime| runtime.runtime_flavor() == RuntimeFlavor::CurrentThread);
+    if !stays_on_thread {
         return block_on(make());
     }
     let slot = Slot(next_id());
     RUNNING.with_borrow_mut(|all| all.insert(slot.0, Box::pin(make())));
     poll_fn(|context| {
+        // The future is taken out for its poll, so that `RUNNING` is not borrowed while code of the user
+        // runs.
         let Some(mut future) = RUNNING.with_borrow_mut(|all| all.remove(&slot.0)) else {
             return Poll::Ready(None);
         };

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::answer::{Answer, Outcome, SourceError};
+use super::answer::{Answer, ErrorMeaning, FurtherRuns, Outcome, SourceError};
 use super::finding::Finding;
 use crate::audit::caches::{hears_of_others, is_explained, is_served};
 use crate::audit::process::{self, Alarm};
@@ -15,31 +15,39 @@ use crate::engine::Purpose;
 const PAUSE: Duration = Duration::from_millis(2);
 
 impl Answer {
-    /// Counts the answer. `is_repeatable`: whether the further runs, if there were any, had the same outcome.
-    /// Returns what must be passed to [`fail`](Self::fail).
-    pub(super) fn judge(&self, outcome: Outcome, is_repeatable: Option<bool>) -> Option<(Suspect, String)> {
+    /// Counts the answer, and watches it if it differs. If it would fail a test, returns the suspect and the
+    /// message, which must be passed to [`fail`](Self::fail).
+    pub(super) fn judge(&self, outcome: Outcome, further: FurtherRuns) -> Option<(Suspect, String)> {
+        // A trial only tells `replay.rs` whether to repeat the call on the thread of the test.
         if self.audit_scope.purpose == Purpose::Trial {
-            if matches!(outcome, Err(_) | Ok(Some(Comparison::Differs(_)))) {
+            if outcome.differs() || matches!(outcome, Outcome::Failed(_)) {
                 self.audit_scope.record_difference();
             }
             return None;
         }
+        // A dry run runs the loaders of all functions, also of those with `audit = false`.
         if self.function.is_some_and(|function| !function.is_audited()) {
             return None;
         }
-        // The arguments of a repeated call may be those of a request that has ended, or the test has broken
-        // the source.
-        if self.audit_scope.is_replay() && outcome.as_ref().is_err_and(|error| error.is_answer.is_none()) {
+        // In a replay, such an error proves nothing. The arguments may be those of a request that has ended,
+        // or the test has broken the source.
+        let may_be_outage = outcome.is_unknown_error();
+        if self.audit_scope.is_replay() && may_be_outage {
             self.auditor().count(self.name(), |found| found.failed += 1);
             return None;
         }
-        let mut suspect = Suspect { is_repeated: is_repeatable == Some(true), ..self.suspect() };
-        let (comparison, error) = match outcome {
-            Ok(comparison) => (self.count_value(comparison?), None),
-            Err(error) => {
-                (suspect.answers, suspect.is_repeated) =
-                    (self.count_error(&suspect, &error, is_repeatable)?, true);
-                (Comparison::gone(&format!("the error `{}`", error.text)), Some(error))
+        let mut suspect = Suspect { is_repeated: further == FurtherRuns::Agreed, ..self.suspect() };
+        let comparison = match outcome {
+            Outcome::NotComparable => return None,
+            Outcome::Compared(comparison) => {
+                self.count_value(&comparison);
+                comparison
+            }
+            Outcome::Failed(error) => {
+                suspect.answers = self.count_error(&suspect, &error, further)?;
+                // An error that counts as the answer of the source needs no second run.
+                suspect.is_repeated = true;
+                Comparison::gone(&format!("the error `{}`", error.text))
             }
         };
         if let Some(function) = self.function {
@@ -47,47 +55,56 @@ impl Answer {
         }
         match comparison {
             Comparison::Same => None,
-            Comparison::Differs(parts) if is_repeatable != Some(false) => {
-                self.report(suspect, &parts, error.is_some_and(|error| error.is_answer.is_none()))
+            Comparison::Differs(parts) if further != FurtherRuns::Varied => {
+                self.report(suspect, &parts, may_be_outage)
             }
-            _ => {
+            Comparison::Differs(_) | Comparison::Reordered => {
                 self.count_not_repeatable(suspect);
                 None
             }
         }
     }
 
-    fn count_value(&self, comparison: Comparison) -> Comparison {
-        let agreeing = (comparison == Comparison::Same).then(|| self.claim.id());
+    /// Counts a check whose loader has returned a value.
+    fn count_value(&self, comparison: &Comparison) {
+        let agreeing = if *comparison == Comparison::Same { Some(self.claim.id()) } else { None };
         self.auditor().count(self.name(), |found| found.checked += 1);
         self.auditor().record_value(self.name(), &self.claim.key, &self.entry, agreeing);
-        comparison
     }
 
-    /// Returns the number of answers that the error contradicts. `None` if it may be an outage.
-    fn count_error(
-        &self,
-        suspect: &Suspect,
-        error: &SourceError,
-        is_repeatable: Option<bool>,
-    ) -> Option<u32> {
-        // A manual call may pass a loader that fails on purpose, to show that the value is cached.
-        let is_answer_in_test =
-            (self.auditor().is_test() && self.function.is_some()).then_some(is_repeatable != Some(false));
-        let Some(is_answer) = error.is_answer.or(is_answer_in_test) else {
-            return self.auditor().record_failure(suspect);
+    /// Counts a check whose loader has failed. Returns the number of answers that the error contradicts, or
+    /// `None` if it may be an outage.
+    fn count_error(&self, suspect: &Suspect, error: &SourceError, further: FurtherRuns) -> Option<u32> {
+        let is_answer = match error.meaning {
+            ErrorMeaning::Answer => true,
+            ErrorMeaning::Outage => false,
+            // A test takes the error of a function for the answer, unless another run has succeeded. That
+            // does not hold for a manual call, which may pass a loader that fails on purpose, to show that
+            // the value is cached.
+            ErrorMeaning::Unknown if self.auditor().is_test() && self.function.is_some() => {
+                further != FurtherRuns::Varied
+            }
+            ErrorMeaning::Unknown => return self.auditor().record_failure(suspect),
         };
         self.auditor().count(self.name(), |found| {
-            *(if is_answer { &mut found.checked } else { &mut found.failed }) += 1;
+            if is_answer {
+                found.checked += 1;
+            } else {
+                found.failed += 1;
+            }
         });
         is_answer.then_some(1)
     }
 
+    /// Counts a difference that varies or is only an order, unless a write explains it. A test prints advice
+    /// for the first one of a function.
     fn count_not_repeatable(&self, suspect: Suspect) {
-        let (auditor, name, mut is_first) = (self.auditor(), self.name(), false);
+        let auditor = self.auditor();
+        let name = self.name();
         if is_explained(&self.claim.engine, &suspect) {
             return auditor.record_explained(suspect);
         }
+        let mut is_first = false;
         auditor.count(name, |found| {
             is_first = found.not_repeatable == 0;
             found.not_repeatable += 1;
@@ -99,21 +116,27 @@ impl Answer {
         }
     }
 
-    /// `may_be_outage`: the difference is an error that the function has not marked.
+    /// Handles a real difference: a write explains it, it would fail the test and is returned, or its grace
+    /// period begins. `may_be_outage` says that the difference is an error that the function has not marked.
     fn report(&self, mut suspect: Suspect, parts: &[Part], may_be_outage: bool) -> Option<(Suspect, String)> {
-        let (auditor, engine) = (self.auditor(), &self.claim.engine);
+        let auditor = self.auditor();
+        let engine = &self.claim.engine;
         let finding = Finding { answer: self, parts, may_be_outage };
-        // Only in a dry run does an inner call return something else than its cached value.
+        // Only in a dry run does an inner call return something else than its cached value. If one has
+        // differed during this loader, that call is the cause, and has the finding.
         let is_innermost = !auditor.is_dry_run() || self.audit_scope.differences() == self.differences;
         self.audit_scope.record_difference();
-        (suspect.difference, suspect.looks_like) = (finding.difference(), finding.looks_like());
+        suspect.difference = finding.difference();
+        suspect.looks_like = finding.looks_like();
         let is_new = !auditor.is_suspect(&self.claim.key, &self.entry);
         if is_new && is_explained(engine, &suspect) {
             auditor.record_explained(suspect);
             return None;
         }
         // A finding searches the journal, which is too much for each answer of a dry run.
-        suspect.finding = (is_innermost && is_new).then(|| finding.for_report());
+        if is_innermost && is_new {
+            suspect.finding = Some(finding.for_report());
+        }
         if self.would_fail() {
             return Some((suspect, finding.message()));
         }
@@ -131,9 +154,11 @@ impl Answer {
     ///
     /// If a caller has got the answer.
     pub(super) async fn fail(&self, (mut suspect, message): (Suspect, String)) {
-        let (auditor, engine, began) = (self.auditor(), &self.claim.engine, Instant::now());
+        let auditor = self.auditor();
+        let engine = &self.claim.engine;
+        let began = Instant::now();
         let is_replay = self.audit_scope.is_replay();
-        // The caller of a write cannot invalidate while the write waits.
+        // The caller of a write cannot invalidate while the write waits, so only another process could.
         let grace = if is_replay && !hears_of_others(engine) { Duration::ZERO } else { auditor.grace };
         while is_served(engine, &suspect) && began.elapsed() < grace {
             system_sleep(PAUSE).await;
@@ -141,12 +166,16 @@ impl Answer {
         if !is_served(engine, &suspect) {
             return auditor.count(self.name(), |found| found.undecided += u64::from(suspect.answers));
         }
+        // No caller has got this answer, and that of the write may still invalidate it. So the test fails
+        // only at its end.
         if is_replay {
             suspect.alarm = Some(Alarm::raise(message, &auditor.settings.failure));
-            (suspect.noticed, suspect.is_repeated) = (engine.now(), true);
+            suspect.noticed = engine.now();
+            suspect.is_repeated = true;
             return auditor.suspect(suspect, &|suspect| is_explained(engine, suspect));
         }
         auditor.record_outdated(&suspect);
+        // The test may not see the panic of a task, so the message is also kept for its end.
         auditor.settings.failure.get_or_init(|| message.clone());
         // One failure is enough, and the test may expect this one.
         process::take_alarms_of(None);
