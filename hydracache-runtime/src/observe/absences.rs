@@ -45,19 +45,26 @@ impl Absences {
         Self { slots: (0..slots).map(|_| AtomicU64::new(0)).collect() }
     }
 
+    /// Records why a key is absent: in the slot that the key has, or a free one, or that of another key.
+    ///
+    /// A slot is one word, so `Relaxed` is enough. Two threads that race lose at most the reason of a miss.
     pub(crate) fn record(&self, hash: u64, absence: Absence) {
         let seconds = absence.at.on_clock().as_secs() % (1 << SECOND_BITS);
         let reason = absence.reason as u64 + 1;
-        let slot = hash >> 32 << 32 | reason << SECOND_BITS | seconds;
+        let packed = hash >> 32 << 32 | reason << SECOND_BITS | seconds;
         let group = self.group(hash);
-        let free = || group.iter().find(|slot| slot.load(Ordering::Relaxed) == 0);
+        let own_or_free = match self.slot(hash) {
+            Some(own) => Some(own),
+            None => group.iter().find(|slot| slot.load(Ordering::Relaxed) == 0),
+        };
         let displaced = &group[(hash >> 32) as usize % WAYS];
-        self.slot(hash).or_else(free).unwrap_or(displaced).store(slot, Ordering::Relaxed);
+        own_or_free.unwrap_or(displaced).store(packed, Ordering::Relaxed);
     }
 
     /// Why the key is absent, if the table knows.
     pub(crate) fn get(&self, hash: u64) -> Option<Absence> {
         let slot = self.slot(hash)?.load(Ordering::Relaxed);
+        // Another key may have taken the slot since it was found.
         if slot >> 32 != hash >> 32 {
             return None;
         }
@@ -73,6 +80,8 @@ impl Absences {
         }
     }
 
+    /// The slot that has this key. The lower half of the hash chooses the group, and the upper half tells the
+    /// keys in it apart.
     fn slot(&self, hash: u64) -> Option<&AtomicU64> {
         self.group(hash).iter().find(|slot| slot.load(Ordering::Relaxed) >> 32 == hash >> 32)
     }

@@ -55,11 +55,14 @@ impl Default for AccessLog {
 impl AccessLog {
     /// Records an access.
     pub(crate) fn add(&self, hash: u64, weight: Option<u32>) {
-        let ring = match thread_number() {
+        let number = match thread_number() {
             own if own < self.rings.len() => own,
             _ => 0,
         };
-        let (is_shared, ring) = (ring == 0, &self.rings[ring]);
+        let ring = &self.rings[number];
+        let is_shared = number == 0;
+        // Threads that share a ring must reserve their slot before they write it. A reader may then see the
+        // older access in that slot, which a sample can bear.
         let at = if is_shared {
             ring.written.fetch_add(1, Ordering::Relaxed)
         } else {
@@ -68,7 +71,8 @@ impl AccessLog {
         #[allow(clippy::cast_possible_truncation, reason = "the remainder is small")]
         ring.slots[(at % RING as u64) as usize].store(pack(hash, weight), Ordering::Relaxed);
         if !is_shared {
-            // Only this thread writes to its ring.
+            // Only this thread writes to its ring, so a store is enough. `Release` pairs with the `Acquire`
+            // in `take`: a reader that sees the count also sees the slot.
             ring.written.store(at + 1, Ordering::Release);
         }
     }
@@ -80,6 +84,7 @@ impl AccessLog {
         let mut lost = 0;
         for (ring, read) in self.rings.iter().zip(read.iter_mut()) {
             let written = ring.written.load(Ordering::Acquire);
+            // The ring has only the latest `RING` accesses.
             let first = written.saturating_sub(RING as u64).max(*read);
             lost += first - *read;
             for at in first..written {
@@ -102,7 +107,7 @@ impl AccessLog {
 }
 
 /// Puts the key into the upper 48 bits, and the weight into the lower 16 as a number with 5 bits of exponent
-/// and 11 of mantissa. It is rounded down by less than 0.1 %.
+/// and 11 of mantissa. The weight is rounded down by less than 0.1 %, and 0 stands for none.
 fn pack(hash: u64, weight: Option<u32>) -> u64 {
     let weight = weight.map_or(0, |weight| {
         let weight = u64::from(weight.max(1));
@@ -116,9 +121,11 @@ fn pack(hash: u64, weight: Option<u32>) -> u64 {
 }
 
 fn unpack(packed: u64) -> Access {
-    let (exponent, mantissa) = (packed >> 11 & 31, packed & 0x7ff);
+    let has_weight = packed & 0xffff != 0;
+    let exponent = packed >> 11 & 31;
+    let mantissa = packed & 0x7ff;
     let weight = u32::try_from(((1 << 11) + mantissa) << exponent >> 11).unwrap_or(u32::MAX);
-    Access { key: packed >> 16, weight: (packed & 0xffff != 0).then_some(weight) }
+    Access { key: packed >> 16, weight: has_weight.then_some(weight) }
 }
 
 #[cfg(test)]

@@ -9,7 +9,7 @@ const PLACES: u16 = 4_096;
 
 type Place<T> = PlainMutex<Option<(u64, T)>>;
 
-/// By the hash of the key. Takes no memory before the first cause is recorded.
+/// The causes, by the hash of their key. The table takes no memory before the first cause is recorded.
 #[derive(Debug)]
 pub(crate) struct Broken<T>(OnceLock<Box<[Place<T>]>>);
 
@@ -18,22 +18,24 @@ impl<T: Clone> Broken<T> {
         Self(OnceLock::new())
     }
 
-    /// Records why a value is gone. `None` if it has another cause.
+    /// Records why the value of a key is gone. `None` says that it has another cause, so an earlier record of
+    /// the key is removed.
     pub(crate) fn record(&self, key: u64, name: Option<T>) {
         if let Some(name) = name {
-            *place(self.0.get_or_init(|| (0..PLACES).map(|_| Place::default()).collect()), key).lock() =
-                Some((key, name));
+            let places = self.0.get_or_init(|| (0..PLACES).map(|_| Place::default()).collect());
+            *place(places, key).lock() = Some((key, name));
         } else if let Some(places) = self.0.get() {
+            // The place may have the record of another key, which stays.
             place(places, key).lock().take_if(|(known, _)| *known == key);
         }
     }
 
     pub(crate) fn get(&self, key: u64) -> Option<T> {
-        place(self.0.get()?, key)
-            .lock()
-            .as_ref()
-            .filter(|(known, _)| *known == key)
-            .map(|(_, name)| name.clone())
+        let places = self.0.get()?;
+        match &*place(places, key).lock() {
+            Some((known, name)) if *known == key => Some(name.clone()),
+            _ => None,
+        }
     }
 }
 

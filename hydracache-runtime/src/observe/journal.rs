@@ -33,7 +33,7 @@ pub(crate) struct JournalEvent {
 }
 
 impl JournalEvent {
-    /// Whether it has invalidated the key, a tag or the namespace of an entry.
+    /// Whether the event has invalidated the key, a tag or the namespace of an entry.
     pub(crate) fn reaches(&self, key: &StoreKey, entry: &EntryFacts) -> bool {
         match &self.what {
             Happened::Invalidated { scope: Scope::Tag, target, .. } => {
@@ -91,11 +91,13 @@ static CHANGED: Event = Event::new();
 /// Adds an event.
 pub(crate) fn add(cache: u64, tick: Tick, what: Happened) {
     let at = wall_clock();
+    // Freeing the oldest event and waking the readers happen after the lock, which all caches share.
     let oldest;
     {
         let mut events = EVENTS.lock();
         if events.latest.is_empty() {
-            // Above the ids of earlier processes, with which readers come back after a restart.
+            // The first id is the time. So it is above the ids of earlier processes, with which readers come
+            // back after a restart.
             let micros = at.duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default().as_micros();
             events.next += u64::try_from(micros).unwrap_or_default();
         }

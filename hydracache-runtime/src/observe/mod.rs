@@ -1,13 +1,13 @@
 //! What a cache records for the people who operate it. The layer `insight` turns it into reports.
 //!
-//! A cache records only after [`observe`] was called, which the
-//! actuator does. Hits never write to these records, except to the sample of accesses while somebody looks at
-//! it.
+//! A cache records only after [`observe`] was called, which the actuator and the audit do. Hits never write
+//! to these records, except to the sample of accesses while somebody looks at it.
 //!
 //! | file | records |
 //! |---|---|
 //! | `recording.rs` | all of them, from what the core tells its [`Observer`](crate::engine::Observer) |
 //! | `absences.rs` | why a key is not in the cache, for the reasons of misses |
+//! | `broken.rs` | what has ended the last value of a key, if no invalidation of its own did |
 //! | `recent.rs` | the latest removed entries and misses |
 //! | `accesses.rs` | a sample of accesses, to simulate other cache sizes |
 //! | `reloads.rs` | stored values, to compare them with the value before |
@@ -56,6 +56,7 @@ pub(crate) struct Recorder {
     pub(crate) misses: Recent<Missed>,
     pub(crate) reloads: Reloads,
     seen_tags: seen_tags::SeenTags,
+    /// The dependency whose invalidation has ended the last value of a key.
     pub(crate) broken: broken::Broken<Name>,
     /// The keys whose last value was provisional.
     pub(crate) lagged: broken::Broken<()>,

@@ -5,7 +5,9 @@ const MASK: &str = "***";
 /// The text of an error, as reports may show it.
 pub(crate) fn without_secrets(text: &str) -> String {
     let ends_url = |one: char| one.is_whitespace() || matches!(one, '"' | '`' | '<' | '>');
-    let (mut shown, mut before) = (String::new(), ["", ""]);
+    let mut shown = String::new();
+    // The two pieces before the current one.
+    let mut before = ["", ""];
     for piece in text.split_inclusive(ends_url) {
         // Punctuation after a URL belongs to the sentence.
         let word = piece.trim_end_matches(|one| ends_url(one) || ")]',.:;\\".contains(one));
@@ -21,7 +23,7 @@ pub(crate) fn without_secrets(text: &str) -> String {
     shown
 }
 
-/// A word may be a list of URLs.
+/// Masks the password or token of each URL in a word, which may be a list of URLs. The name of a user stays.
 fn without_logins(word: &str) -> String {
     let mut parts = word.split("://");
     let start = parts.next().unwrap_or_default().to_owned();
@@ -35,21 +37,25 @@ fn without_logins(word: &str) -> String {
     })
 }
 
-/// What stands between the scheme and the `@`.
+/// What stands between the scheme and the `@`. `rest` is the text after `://`.
 fn login_of(rest: &str) -> Option<&str> {
     let authority = rest.split(['/', '?', '#']).next()?;
     // A password that was not escaped may contain those characters. Then its start stands in place of a port.
     let is_cut = !authority.contains(['@', '['])
         && authority.split_once(':').is_some_and(|(_, port)| port.parse::<u16>().is_err());
-    Some(if is_cut { rest } else { authority }.rsplit_once('@')?.0)
+    let searched = if is_cut { rest } else { authority };
+    // The password may contain an `@` too, so the last one ends the login.
+    let (login, _) = searched.rsplit_once('@')?;
+    Some(login)
 }
 
+/// Masks the values in the query or the fragment of a URL or a path.
 fn without_query(word: &str) -> String {
     match word.split_once(['?', '#']) {
         Some((path, query)) if path.contains('/') && !query.is_empty() => {
             format!("{}{}", &word[..=path.len()], without_values(query))
         }
-        // The rest of a query that has a space or a quote.
+        // A space or a quote cuts a query into several words. This word may be a later one of them.
         _ => match word.split_once('&') {
             Some((start, rest)) if rest.contains('=') => format!("{start}&{}", without_values(rest)),
             _ => word.to_owned(),
@@ -58,11 +64,16 @@ fn without_query(word: &str) -> String {
 }
 
 fn without_values(query: &str) -> String {
-    let masked = |pair: &str| match pair.trim_end_matches('=').split_once('=') {
+    query.split('&').map(without_value).collect::<Vec<_>>().join("&")
+}
+
+/// Masks the value of `name=value`, or all of a text without a name.
+fn without_value(pair: &str) -> String {
+    // Base64 ends with `=`, and such a token must not be taken for a name.
+    match pair.trim_end_matches('=').split_once('=') {
         Some((name, _)) => format!("{name}={MASK}"),
         None => MASK.to_owned(),
-    };
-    query.split('&').map(masked).collect::<Vec<_>>().join("&")
+    }
 }
 
 #[cfg(test)]

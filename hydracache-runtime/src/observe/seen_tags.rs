@@ -1,7 +1,7 @@
 //! The tags that entries have had, so that the journal can show an invalidation that reached nothing.
 //!
-//! It is a Bloom filter of tags and of their first segments. Many different tags fill it, but a misspelt
-//! first segment is still noticed.
+//! One Bloom filter has the tags, and another their first segments. Many different tags fill the first
+//! filter, but a misspelt first segment is still noticed.
 
 use std::hash::BuildHasher;
 use std::sync::OnceLock;
@@ -44,9 +44,15 @@ impl SeenTags {
 
     /// Whether no entry has had this tag. If in doubt, `false`.
     pub(super) fn lacks(&self, tag: &str) -> bool {
-        let is_seen = |form: &str| self.tags.has(form) && self.first_segments.has(first_segment(form));
-        self.is_complete.get().is_some()
-            && !implied::with_forms(tag).any(|form| is_seen(without_any_db(&form)))
+        if self.is_complete.get().is_none() {
+            return false;
+        }
+        let is_seen = implied::with_forms(tag).any(|form| self.may_have(without_any_db(&form)));
+        !is_seen
+    }
+
+    fn may_have(&self, tag: &str) -> bool {
+        self.tags.has(tag) && self.first_segments.has(first_segment(tag))
     }
 }
 
@@ -65,6 +71,7 @@ impl Filter {
 
     fn add(&self, text: &str) {
         let (word, bits) = self.place(text);
+        // Most tags are known already. Reading first spares the threads a write to a shared cache line.
         if word.load(Relaxed) & bits != bits {
             word.fetch_or(bits, Relaxed);
         }
@@ -75,6 +82,7 @@ impl Filter {
         word.load(Relaxed) & bits == bits
     }
 
+    /// The word of a text, and its two bits in that word.
     fn place(&self, text: &str) -> (&AtomicU64, u64) {
         let hash = FixedState::default().hash_one(text);
         (&self.0[(hash >> 32) as usize % WORDS], 1 << (hash % 64) | 1 << (hash / 64 % 64))
