@@ -1,21 +1,16 @@
 //! What the core tells those who watch it: event subscribers, the profiles of functions, and an [`Observer`].
 
 use std::any::Any;
-use std::fmt::Display;
 
 use crate::base::sync::Arc;
 use crate::engine::{Engine, Initiator};
 use crate::entry::Entry;
 use crate::event::{
-    CacheEventKind, CacheEventOrigin, CacheEvents, Count, Counters, EventListener, Filter, ListenerHandle,
+    CacheEventKind, CacheEventOrigin, CacheEvents, Counters, EventListener, Filter, ListenerHandle,
     MissReason, Profile, Watched,
 };
 use crate::key::Key;
 use crate::key::{KeyRef, StoreKey};
-use crate::problem::{ProblemKind, Problems};
-
-/// The log filters of users name this.
-const LOG_TARGET: &str = "hydracache_runtime::engine::observation";
 
 /// Keeps records of a cache for its operators. `observe/` implements it.
 pub(crate) trait Observer: Any + Send + Sync {
@@ -155,34 +150,6 @@ impl Engine {
     /// Records that a loader has read a key, in any cache.
     pub(in crate::engine) fn record_read(&self, function: Option<&Arc<Counters>>, key: &str) {
         self.profile(function).record_read(key.split(':').next().unwrap_or_default());
-    }
-
-    /// The problems of the cache itself, and of its direct calls.
-    pub(crate) fn problems(&self) -> &Problems {
-        &self.profile(None).problems
-    }
-
-    /// Counts a problem of a call. Its first case in a function, or in a namespace of direct calls, is logged
-    /// and remembered.
-    #[cold]
-    pub(crate) fn report_problem(
-        &self,
-        function: Option<&Arc<Counters>>,
-        namespace: &str,
-        kind: ProblemKind,
-        why: &dyn Display,
-    ) {
-        if let Some(count) = Count::of_problem(kind) {
-            self.count(function, count);
-        }
-        if let Some(problem) = self.profile(function).problems.add(kind, namespace, why) {
-            tracing::warn!(
-                target: LOG_TARGET,
-                function = crate::base::error::unescaped(namespace),
-                cache = self.config.name,
-                "{problem}. Further cases are not logged"
-            );
-        }
     }
 
     /// Records how long a load took, successful or not. `is_awaited`: a caller waited for it.

@@ -1,0 +1,41 @@
+//! Reports the problems that calls run into: counts each case, and logs and remembers the first.
+
+use std::fmt::Display;
+
+use crate::base::sync::Arc;
+use crate::engine::Engine;
+use crate::event::{Count, Counters};
+use crate::problem::{ProblemKind, Problems};
+
+/// The log filters of users name this target, so it does not follow the path of the module.
+const LOG_TARGET: &str = "hydracache_runtime::engine::observation";
+
+impl Engine {
+    /// The problems of the cache itself, and of its direct calls.
+    pub(crate) fn problems(&self) -> &Problems {
+        &self.profile(None).problems
+    }
+
+    /// Counts a problem of a call. Its first case in a function, or in a namespace of direct calls, is logged
+    /// and remembered.
+    #[cold]
+    pub(crate) fn report_problem(
+        &self,
+        function: Option<&Arc<Counters>>,
+        namespace: &str,
+        kind: ProblemKind,
+        why: &dyn Display,
+    ) {
+        if let Some(count) = Count::of_problem(kind) {
+            self.count(function, count);
+        }
+        if let Some(problem) = self.profile(function).problems.add(kind, namespace, why) {
+            tracing::warn!(
+                target: LOG_TARGET,
+                function = crate::base::error::unescaped(namespace),
+                cache = self.config.name,
+                "{problem}. Further cases are not logged"
+            );
+        }
+    }
+}

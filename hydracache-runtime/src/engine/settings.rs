@@ -1,0 +1,71 @@
+//! The settings of a cache, which do not change after it was built.
+
+use std::time::Duration;
+
+use super::Engine;
+use super::context::context_hook::ContextHook;
+use crate::base::sync::Arc;
+use crate::base::sync::standby::Standby;
+use crate::base::time::clock::{Clock, SystemClock};
+use crate::entry::encoding::{CacheCodec, codec_or_default};
+use crate::lease::ClusterLease;
+use crate::memory::store::Eviction;
+
+/// The settings of a cache, validated by its builder.
+#[derive(Debug)]
+#[allow(clippy::struct_excessive_bools, reason = "each is a setting of its own")]
+pub(crate) struct CacheConfig {
+    pub(crate) name: String,
+    pub(crate) default_ttl: Option<Duration>,
+    pub(crate) time_to_idle: Option<Duration>,
+    /// In percent of the time to live.
+    pub(crate) jitter: u8,
+    /// The capacity is in bytes, not in entries.
+    pub(crate) in_bytes: bool,
+    pub(crate) capacity: u64,
+    /// Not used with a custom store.
+    pub(crate) eviction: Eviction,
+    pub(crate) max_entry_bytes: Option<u64>,
+    pub(crate) event_capacity: usize,
+    pub(crate) access_events: bool,
+    pub(crate) max_detached_loads: u64,
+    pub(crate) max_extra_loads: u64,
+    /// In nanoseconds.
+    pub(crate) detached_load_timeout: u64,
+    /// In nanoseconds.
+    pub(crate) abandoned_write_timeout: u64,
+    /// The cache does not belong to the runtime of the process.
+    pub(crate) is_standalone: bool,
+    pub(crate) clock: Arc<dyn Clock>,
+    /// The same, unless the user has set one. Hits read it without a virtual call.
+    pub(crate) system_clock: Option<SystemClock>,
+    /// `None` unless the user has set one.
+    pub(crate) codec: Option<Arc<dyn CacheCodec>>,
+    /// Without a valid lease the cache does not answer. `None`: it always answers.
+    pub(crate) lease: Option<Arc<dyn ClusterLease>>,
+    /// The longest time to live of copies whose owner is another node. Zero: none are kept.
+    pub(crate) near_ttl: Duration,
+    /// A failed call may return a stale value that the second tier cannot confirm.
+    pub(crate) serves_unverified_stale: bool,
+    pub(crate) context_hooks: Vec<ContextHook>,
+    /// Others hold it weakly, because what it is going to start holds them.
+    pub(crate) standby: Arc<Standby>,
+}
+
+impl Engine {
+    #[inline]
+    pub(crate) fn config(&self) -> &CacheConfig {
+        &self.config
+    }
+
+    #[inline]
+    pub(crate) fn codec(&self) -> &dyn CacheCodec {
+        codec_or_default(self.own_codec())
+    }
+
+    /// Reads do not name the default codec, so the linker drops it from a program that has no bytes.
+    #[inline]
+    pub(crate) fn own_codec(&self) -> Option<&dyn CacheCodec> {
+        self.config.codec.as_deref()
+    }
+}
