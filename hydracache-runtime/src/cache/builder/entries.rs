@@ -1,0 +1,86 @@
+//! The settings of entries: how long they live, how many fit, and how they are stored.
+
+use std::time::Duration;
+
+use super::LocalBuilder;
+use crate::base::sync::Arc;
+use crate::entry::encoding::CacheCodec;
+use crate::memory::store::{AnyStore, Eviction, Store};
+
+impl LocalBuilder {
+    /// Sets the time to live of entries whose options have none (default: no limit). It starts when the load
+    /// starts.
+    pub fn default_ttl(mut self, ttl: Duration) -> Self {
+        self.default_ttl = Some(ttl);
+        self
+    }
+
+    /// Removes the default time to live. Entries live until they are invalidated or evicted.
+    pub fn no_default_ttl(mut self) -> Self {
+        self.default_ttl = None;
+        self
+    }
+
+    /// Sets the time to idle: an entry also expires if it was not read for this long (default: no limit).
+    pub fn time_to_idle(mut self, idle: Duration) -> Self {
+        self.time_to_idle = Some(idle);
+        self
+    }
+
+    /// Shortens each time to live by a random part of up to `percent` percent, so that entries which were
+    /// loaded together do not expire together. At most 50, default 0.
+    pub fn jitter(mut self, percent: u8) -> Self {
+        self.jitter = percent;
+        self
+    }
+
+    /// Sets the capacity in entries (default 10,000). Functions with a size of their own come on top.
+    pub fn max_capacity(mut self, entries: u64) -> Self {
+        self.max_capacity = Some(entries);
+        self
+    }
+
+    /// Sets the capacity in bytes instead of entries. Counts keys, tags, bookkeeping, and the estimated
+    /// memory of the values or their `weight`. Functions with a size of their own come on top.
+    pub fn max_bytes(mut self, bytes: u64) -> Self {
+        self.max_bytes = Some(bytes);
+        self
+    }
+
+    /// Sets the maximum size of one entry in bytes. Larger entries are not stored. Requires
+    /// [`max_bytes`](Self::max_bytes). By default an entry may take a quarter of that, or 16 MiB if that is
+    /// more.
+    pub fn max_entry_bytes(mut self, bytes: u64) -> Self {
+        self.max_entry_bytes = Some(bytes);
+        self
+    }
+
+    pub(crate) fn has_max_bytes(&self) -> bool {
+        self.max_bytes.is_some()
+    }
+
+    /// Removes the capacity, so that another kind can be set.
+    pub(crate) fn without_capacity(self) -> Self {
+        Self { max_capacity: None, max_bytes: None, ..self }
+    }
+
+    /// Sets the eviction policy: which entries are removed when the cache is full (default
+    /// [`Eviction::Clock`]).
+    pub fn eviction(mut self, eviction: Eviction) -> Self {
+        (self.eviction, self.new_store) = (eviction, AnyStore::new);
+        self
+    }
+
+    /// Sets your own [`Store`]. It has its own capacity, so [`max_capacity`](Self::max_capacity) cannot be
+    /// set too.
+    pub fn store(mut self, store: impl Store) -> Self {
+        self.store = Some(Arc::new(store));
+        self
+    }
+
+    /// Sets the codec for values that are stored as bytes (default [`PostcardCodec`](crate::PostcardCodec)).
+    pub fn codec(mut self, codec: impl CacheCodec) -> Self {
+        self.codec = Some(Arc::new(codec));
+        self
+    }
+}
