@@ -1,4 +1,4 @@
-//! The calls inside one check of the audit. They find the innermost function that is outdated.
+//! The calls inside one check of the audit. Checking them too finds the innermost function that is outdated.
 
 use std::collections::HashMap;
 use std::collections::hash_map::Entry::{Occupied, Vacant};
@@ -19,7 +19,7 @@ pub(crate) enum Purpose {
     Check,
     /// A call that a test repeats after a write.
     Replay,
-    /// The same on another thread. It only counts differences.
+    /// A replay on another thread, which only counts differences.
     Trial,
 }
 
@@ -31,8 +31,8 @@ pub(crate) struct AuditScope {
 
 #[derive(Debug, Default)]
 struct Seen {
-    /// By the hash of the key, with the number of the load of its value. Each key is checked once for the
-    /// outermost call, or a recursion would take quadratic time.
+    /// The keys by their hash, each with the number of the load of its value. A key is checked only once for
+    /// the outermost call, or a recursion would take quadratic time.
     keys: PlainMutex<HashMap<u64, (StoreKey, u64)>>,
     differences: AtomicU32,
 }
@@ -42,9 +42,10 @@ impl AuditScope {
         Arc::new(Self { purpose, seen: Arc::default() })
     }
 
-    /// The scope of a check inside `outer`.
+    /// The scope of a check inside `outer`. Nested scopes share the keys that they have seen.
     pub(crate) fn within(outer: Option<Arc<Self>>, purpose: Purpose) -> Arc<Self> {
         match outer {
+            // Whatever runs inside code that only the audit wants has the purpose of that code.
             Some(outer) if outer.is_extra() => outer,
             Some(outer) => Arc::new(Self { purpose, seen: Arc::clone(&outer.seen) }),
             None => Self::new(purpose),
@@ -61,8 +62,10 @@ impl AuditScope {
         matches!(self.purpose, Purpose::Replay | Purpose::Trial)
     }
 
-    /// The number of the load of an entry. A refresh may have begun before any load that has read the value
-    /// which it replaced.
+    /// The number of the load of an entry.
+    ///
+    /// A refresh counts as the latest load. Its own number would mislead: it may have begun before a load
+    /// that still read the value which it has replaced.
     pub(crate) fn load_of(entry: &Entry) -> u64 {
         if entry.stored_by() == StoredBy::Refresh { u64::MAX } else { entry.reading }
     }

@@ -18,7 +18,8 @@ impl ContextHook {
     ) -> Self {
         let enter = Arc::new(enter);
         Self(Arc::new(move || {
-            let (context, enter) = (capture()?, Arc::clone(&enter));
+            let context = capture()?;
+            let enter = Arc::clone(&enter);
             Some(Box::new(move |work| enter(&context, work)))
         }))
     }
@@ -35,20 +36,28 @@ impl fmt::Debug for ContextHook {
 pub(crate) struct CarriedContext(Vec<Enter>);
 
 impl CarriedContext {
+    /// Runs each hook in the caller, and keeps the contexts of those that have one.
     pub(crate) fn capture(hooks: &[ContextHook]) -> Self {
         Self(hooks.iter().filter_map(|hook| (hook.0)()).collect())
     }
 
     /// Runs `work` in the context. `None` if a hook has not called it.
     pub(crate) fn enter<R>(&self, work: impl FnOnce() -> R) -> Option<R> {
+        // Each context takes a closure, so they are entered by recursion, the first one outermost.
         fn enter_all(all: &[Enter], work: &mut dyn FnMut()) {
             match all {
                 [] => work(),
                 [first, rest @ ..] => first(&mut || enter_all(rest, work)),
             }
         }
-        let (mut work, mut result) = (Some(work), None);
-        enter_all(&self.0, &mut || result = work.take().map(|work| work()).or(result.take()));
+        let mut work = Some(work);
+        let mut result = None;
+        enter_all(&self.0, &mut || {
+            // A hook of the user may call this closure twice, or never. The work runs at most once.
+            if let Some(work) = work.take() {
+                result = Some(work());
+            }
+        });
         result
     }
 }

@@ -20,8 +20,8 @@ use crate::engine::write_targets::{Write, Writes};
 use crate::engine::{AuditScope, Checker, Purpose};
 
 thread_local! {
-    /// It has no destructor, because those of other thread-locals may still call cached functions. Outside
-    /// [`Frame::enter`] it is empty, so nothing leaks.
+    /// The frame of this thread. `ManuallyDrop` spares it a destructor, because the destructors of other
+    /// thread-locals may still call cached functions. Outside [`Frame::enter`] it is empty, so nothing leaks.
     static CURRENT: RefCell<ManuallyDrop<Frame>> = const { RefCell::new(ManuallyDrop::new(Frame::EMPTY)) };
 
     /// A summary of `CURRENT` that is cheaper to read.
@@ -66,7 +66,7 @@ pub(crate) struct Frame {
     is_tracked: bool,
     /// The task to which `load` and `reads` belong.
     task: Option<task::Id>,
-    /// That of the innermost loader, if it has a lag.
+    /// The choice between primary and replica of the innermost loader, if that loader has a lag.
     choice: Option<Arc<SourceChoice>>,
     writes: Writes,
     audit: Option<Arc<AuditScope>>,
@@ -91,34 +91,41 @@ impl Frame {
         Self::EMPTY
     }
 
+    /// A copy of the frame around this call, which the caller changes and then enters.
     #[inline(always)]
     pub(crate) fn current() -> Self {
         if has(IS_SET) { Self::copy_current() } else { Self::EMPTY }
     }
 
     fn copy_current() -> Self {
-        let copy = |frame: &Self| {
-            // What belongs to a load counts only in the task of that load.
-            let own = frame.is_of_this_task().then_some(frame);
-            Self {
-                load: own.and_then(|own| own.load.clone()),
-                spawner: own.and_then(|own| own.spawner.clone()),
-                reads: own.and_then(|own| own.reads.clone()),
-                is_tracked: own.is_some_and(|own| own.is_tracked),
-                task: None,
-                choice: own.and_then(|own| own.choice.clone()),
-                writes: frame.writes.running(),
-                audit: frame.audit.clone(),
-                scope: frame.scope.clone(),
-            }
-        };
-        read_frame(copy).unwrap_or(Self::EMPTY)
+        read_frame(Self::copy_for_this_task).unwrap_or(Self::EMPTY)
     }
 
-    /// For the loader of `claim`.
+    /// Copies the parts that apply to the running task. What belongs to a load applies only in the task of
+    /// that load, see [`is_of_this_task`](Self::is_of_this_task).
+    fn copy_for_this_task(&self) -> Self {
+        let own = if self.is_of_this_task() { Some(self) } else { None };
+        Self {
+            load: own.and_then(|own| own.load.clone()),
+            spawner: own.and_then(|own| own.spawner.clone()),
+            reads: own.and_then(|own| own.reads.clone()),
+            is_tracked: own.is_some_and(|own| own.is_tracked),
+            // The task is set each time the copy is entered.
+            task: None,
+            choice: own.and_then(|own| own.choice.clone()),
+            writes: self.writes.running(),
+            audit: self.audit.clone(),
+            scope: self.scope.clone(),
+        }
+    }
+
+    /// The frame for the loader of `claim`, which becomes the parent of the calls inside it.
     #[inline(always)]
     pub(crate) fn for_load(mut self, claim: &Arc<Claim>) -> Self {
-        (self.load, self.spawner, self.reads) = (Some(Arc::clone(claim)), None, None);
+        self.load = Some(Arc::clone(claim));
+        self.spawner = None;
+        // What the loader reads is recorded in its claim, and not where the caller records its own reads.
+        self.reads = None;
         self.is_tracked = !claim.settings.independent;
         self.choice = claim.choice().cloned();
         if self.audit.is_some() || claim.engine.checker().is_some_and(Checker::is_test) {
@@ -127,10 +134,12 @@ impl Frame {
         self
     }
 
-    /// A value that is loaded inside a call needs no check there.
+    /// Marks the key of a load as seen by the audit, because a value that was loaded inside a call needs no
+    /// check there. The outermost load of an audited test begins the scope.
     #[cold]
     fn record_load(&mut self, claim: &Claim) {
-        self.audit.get_or_insert_with(|| AuditScope::new(Purpose::Load)).see(claim.key.as_ref(), claim.id());
+        let scope = self.audit.get_or_insert_with(|| AuditScope::new(Purpose::Load));
+        scope.see(claim.key.as_ref(), claim.id());
     }
 
     /// For a loader without a load: that of a check, or of a call that bypasses the cache.
@@ -151,6 +160,7 @@ impl Frame {
 
     /// For calls whose dependencies go to `reads`, or nowhere.
     pub(crate) fn tracking_in(self, reads: Option<&Arc<Reads>>) -> Self {
+        // An untracked call keeps the outer record, because `keep_private` must still reach it.
         Self { is_tracked: reads.is_some(), reads: reads.cloned().or(self.reads), ..self }
     }
 
@@ -161,18 +171,23 @@ impl Frame {
     /// The part of the frame that another task can take along. Nobody knows whether the load waits for that
     /// task, so it is not the parent of its calls.
     pub(in crate::engine) fn for_other_task(self) -> Self {
-        let is_needed = self.is_tracked || !self.writes.is_empty();
+        // Inside a write, even an untracked call may have to mark the outcome of the loader as private.
+        let needs_record = self.is_tracked || !self.writes.is_empty();
         let record = self.record();
-        let reads = if is_needed { record.cloned() } else { None };
+        let reads = if needs_record { record.cloned() } else { None };
         let spawner = self.load.as_ref().map(Arc::downgrade).or(self.spawner);
         Self { load: None, spawner, reads, audit: None, ..self }
     }
 
-    /// Adds what [`for_other_task`](Self::for_other_task) has returned.
+    /// Adds what [`for_other_task`](Self::for_other_task) has returned in the task of the caller.
+    ///
+    /// The record and the choice of the caller replace those of this frame. A parent load and a runtime that
+    /// this frame has already stay.
     pub(in crate::engine) fn with_caller(mut self, caller: &Self) -> Self {
         self.writes.extend(&caller.writes.running());
         if caller.reads.is_some() {
-            (self.reads, self.is_tracked) = (caller.reads.clone(), caller.is_tracked);
+            self.reads.clone_from(&caller.reads);
+            self.is_tracked = caller.is_tracked;
         }
         if self.load.is_none() && caller.spawner.is_some() {
             self.spawner.clone_from(&caller.spawner);
@@ -193,7 +208,7 @@ impl Frame {
         work()
     }
 
-    /// The same without a closure: this is the current frame until the result is dropped.
+    /// As [`enter`](Self::enter) without a closure: this is the current frame until the result is dropped.
     #[inline]
     pub(crate) fn entered(&mut self) -> Entered<'_> {
         Entered::new(self)
@@ -201,7 +216,9 @@ impl Frame {
 
     /// Makes this the frame of the current thread, until the thread exits.
     pub(crate) fn enter_thread(mut self) {
+        // The first use of this thread-local registers its destructor, which frees the frame.
         LEAVES_FRAME.with(|_| ());
+        // Dropping the guard would restore the outer frame.
         std::mem::forget(Entered::new(&mut self));
     }
 
@@ -210,12 +227,18 @@ impl Frame {
         let _ = CURRENT.try_with(|current| std::mem::swap(&mut **current.borrow_mut(), self));
     }
 
-    /// A loader that blocks its thread on an executor lets other tasks run here. They are not its calls.
+    /// Whether the running task is the one that has entered this frame. Code outside a task counts as that
+    /// one.
+    ///
+    /// A loader that blocks its thread on an executor lets other tasks run inside its frame. Their calls are
+    /// not those of the loader.
     #[inline]
     fn is_of_this_task(&self) -> bool {
         task::try_id().is_none_or(|task| Some(task) == self.task)
     }
 
+    /// Where the calls in this frame record their outcomes. Creates the record of the load if it has none
+    /// yet.
     #[inline]
     fn record(&self) -> Option<&Arc<Reads>> {
         self.reads.as_ref().or_else(|| Some(self.load.as_ref()?.reads()))
@@ -229,6 +252,7 @@ pub(crate) struct Entered<'a> {
 }
 
 impl<'a> Entered<'a> {
+    /// Makes `frame` the current one. Until the result is dropped, its place holds the outer frame.
     #[inline]
     fn new(frame: &'a mut Frame) -> Self {
         let flags = IS_SET
@@ -250,25 +274,29 @@ impl Drop for Entered<'_> {
     }
 }
 
+/// Whether the current frame has at least one of the bits of `flag`.
 #[inline(always)]
 fn has(flag: u8) -> bool {
     FLAGS.try_with(Cell::get).is_ok_and(|flags| flags & flag != 0)
 }
 
-/// `work` must not call user code.
+/// Calls `work` with the current frame. `work` must not call user code: the frame is borrowed meanwhile, so
+/// entering another one would panic.
 #[inline]
 fn read_frame<R>(work: impl FnOnce(&Frame) -> R) -> Option<R> {
     CURRENT.try_with(|frame| work(&frame.borrow())).ok()
 }
 
+/// As [`read_frame`], but only if the frame has `flag`. Most calls are spared the borrow by that.
 #[inline(always)]
 fn with_frame<R>(flag: u8, work: impl FnOnce(&Frame) -> R) -> Option<R> {
     if has(flag) { read_frame(work) } else { None }
 }
 
+/// As [`with_frame`], for the parts that belong to a load and so apply only in its task.
 #[inline(always)]
 fn with_own_frame<R>(flag: u8, work: impl FnOnce(&Frame) -> Option<R>) -> Option<R> {
-    with_frame(flag, |frame| frame.is_of_this_task().then(|| work(frame))?)?
+    with_frame(flag, |frame| if frame.is_of_this_task() { work(frame) } else { None })?
 }
 
 /// Whether a hit only has to return its value.
@@ -277,7 +305,7 @@ pub(in crate::engine) fn is_plain() -> bool {
     !has(IS_TRACKED | IS_IN_WRITE | IS_IN_AUDIT)
 }
 
-/// Whether a hit only has to be tracked besides that.
+/// Whether the call is in no write and no audit check, so that a hit at most has to be tracked.
 #[inline]
 pub(in crate::engine) fn only_tracks() -> bool {
     !has(IS_IN_WRITE | IS_IN_AUDIT)
@@ -307,7 +335,8 @@ pub(crate) fn spawner() -> Option<Weak<Claim>> {
     with_own_frame(IS_SET, |frame| frame.spawner.clone())
 }
 
-/// Calls `work` if the outcome of this call becomes a dependency. It must not call user code.
+/// Calls `work` with the record of the loader, if the outcome of this call becomes a dependency. `work` must
+/// not call user code.
 #[inline(always)]
 pub(crate) fn with_reads<R>(work: impl FnOnce(&Arc<Reads>) -> R) -> Option<R> {
     with_own_frame(IS_TRACKED, |frame| frame.record().map(work))
@@ -315,20 +344,26 @@ pub(crate) fn with_reads<R>(work: impl FnOnce(&Arc<Reads>) -> R) -> Option<R> {
 
 /// What the loader around this call has read, if anything.
 pub(in crate::engine) fn reads_so_far() -> Option<Arc<Reads>> {
-    with_own_frame(IS_SET, |frame| frame.reads.as_ref().or_else(|| frame.load.as_ref()?.reads.get()).cloned())
+    with_own_frame(IS_SET, |frame| match &frame.reads {
+        Some(reads) => Some(Arc::clone(reads)),
+        // Unlike `Frame::record`, this creates no record for a loader that has read nothing.
+        None => frame.load.as_ref()?.reads.get().cloned(),
+    })
 }
 
-/// Records that this call returns something that only its caller may see. So does the load around it, even
-/// if it does not track the call.
+/// Records that this call returns something that only its caller may see. The outcome of the load around it
+/// then is private too, even if that load does not track the call.
 pub(crate) fn keep_private() {
     with_own_frame(IS_SET, |frame| frame.record()?.track(|all| all.is_private = true));
 }
 
-/// Calls `work` with the annotated writes around this call, if there are any. It must not call user code.
+/// Calls `work` with the annotated writes around this call, if there are any. `work` must not call user code.
 #[inline(always)]
 pub(crate) fn with_writes<R>(work: impl FnOnce(&Writes) -> R) -> Option<R> {
     with_frame(IS_IN_WRITE, |frame| {
-        Some(frame.writes.running()).filter(|all| !all.is_empty()).as_ref().map(work)
+        // A task may outlive the write that has spawned it. Its later calls are ordinary ones.
+        let running = frame.writes.running();
+        if running.is_empty() { None } else { Some(work(&running)) }
     })?
 }
 
@@ -344,6 +379,7 @@ pub(crate) fn audit_scope() -> Option<Arc<AuditScope>> {
 
 /// Changes the scope of the current frame, and returns the earlier one.
 pub(crate) fn replace_scope(scope: TaskScope) -> TaskScope {
+    // No `Entered` removes this scope. So the destructor is registered that frees it when the thread exits.
     let _ = LEAVES_FRAME.try_with(|_| ());
     let _ = FLAGS.try_with(|flags| flags.set(flags.get() | IS_SET));
     CURRENT.try_with(|frame| std::mem::replace(&mut frame.borrow_mut().scope, scope)).unwrap_or_default()

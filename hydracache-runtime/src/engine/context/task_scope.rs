@@ -20,7 +20,7 @@ impl TaskScope {
         Self { runtime: Some(runtime), answers_peer: false }
     }
 
-    /// The same scope for a task that answers another node of a cluster.
+    /// Marks the scope as that of a task that answers another node of a cluster.
     pub(crate) fn answering_peer(self) -> Self {
         Self { answers_peer: true, ..self }
     }

@@ -24,7 +24,7 @@ pub(crate) struct Loaded {
 impl Loaded {
     pub(crate) const UNCACHED: Self = Self { entry: None, origin: Origin::UNCACHED };
 
-    /// The value of an entry. It must have been read with the format of the call.
+    /// The value of an entry, which must have been read with the format of the call.
     #[inline]
     pub(crate) fn new(entry: Arc<Entry>, source: Source, age: Duration) -> Self {
         Self { entry: Some(entry), origin: Origin { source, age } }

@@ -36,7 +36,7 @@ pub(crate) trait Checker: Any + Send + Sync {
     /// A load has stored its entry.
     fn loaded(&self, answer: &Checked);
 
-    /// The sweeper calls it several times a second.
+    /// The sweeper calls this several times a second.
     fn tick(&self, engine: &Engine);
 }
 
@@ -52,7 +52,7 @@ pub(crate) struct Checked {
     pub(crate) told: Option<AuditArguments>,
 }
 
-/// A check on its way. It returns the cached value, or in a dry run the result of the loader.
+/// A running check. Its result is the cached value, or in a dry run the result of the loader.
 pub(crate) trait Check: Send {
     fn poll(&mut self, loader: &mut dyn Loader, context: &mut Context<'_>) -> Poll<Answer>;
 
@@ -60,7 +60,7 @@ pub(crate) trait Check: Send {
     fn cancel(&mut self, body: &mut dyn Cancel);
 }
 
-/// The same for a bulk call.
+/// As [`Check`], for a bulk call.
 pub(crate) trait BulkCheck: Send {
     fn poll(
         &mut self,
@@ -72,13 +72,18 @@ pub(crate) trait BulkCheck: Send {
 }
 
 impl Checked {
+    /// Begins the check of this answer, by the audit of its cache.
     pub(crate) fn check(self) -> Box<dyn Check> {
-        Arc::clone(&self.claim.engine).checker().expect(HAS_CHECKER).check(self)
+        // The checker takes `self`, so it cannot be borrowed from there.
+        let engine = Arc::clone(&self.claim.engine);
+        engine.checker().expect(HAS_CHECKER).check(self)
     }
 
-    /// There must be an answer.
+    /// Begins the check of some answers of one bulk call. There must be at least one.
     pub(crate) fn check_many(answers: Vec<(usize, Self)>) -> Box<dyn BulkCheck> {
-        Arc::clone(&answers[0].1.claim.engine).checker().expect(HAS_CHECKER).check_many(answers)
+        let (_, first) = &answers[0];
+        let engine = Arc::clone(&first.claim.engine);
+        engine.checker().expect(HAS_CHECKER).check_many(answers)
     }
 }
 
@@ -91,12 +96,14 @@ pub(crate) type OnChange = fn(&Engine, Scope, &str, Initiator<'_>);
 static ON_CHANGE: OnceLock<OnChange> = OnceLock::new();
 
 impl Engine {
-    /// Only the first call has an effect. Returns whether the cache has got this checker.
+    /// Switches the audit on, or with `None` off for good. Only the first call has an effect. Returns whether
+    /// the cache has got this checker.
     pub(crate) fn set_checker(&self, checker: Option<Box<dyn Checker>>, on_change: OnChange) -> bool {
         if checker.is_some() {
             ON_CHANGE.get_or_init(|| on_change);
         }
-        self.checker.set(checker).is_ok() && self.checker().is_some()
+        let is_first = self.checker.set(checker).is_ok();
+        is_first && self.checker().is_some()
     }
 
     #[inline]

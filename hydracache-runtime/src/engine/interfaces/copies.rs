@@ -18,12 +18,13 @@ pub(crate) struct Copies {
     pub(crate) unqueued: AtomicU64,
     /// The sequence number of the latest `catch_up`.
     pub(crate) caught_up: Arc<std::sync::atomic::AtomicU64>,
-    /// Such entries lack the namespace of the function, so only a search finds them.
+    /// Set once a key that may be that of a function was used without a namespace. Its entry lacks the
+    /// namespace of the function, so only a search finds it.
     pub(crate) has_raw_keys_of_functions: OnceLock<()>,
 }
 
 impl Engine {
-    /// Only the builder calls it.
+    /// Makes the entries of this cache copies of the values of a second tier. Only the builder calls this.
     pub(crate) fn hold_copies(&self, lease: Duration) -> &Arc<Copies> {
         self.copies.get_or_init(|| {
             Arc::new(Copies {
@@ -41,13 +42,14 @@ impl Engine {
         self.copies.get().is_some() && !self.validity.is_off()
     }
 
-    /// Also if the cache is switched off.
+    /// Whether the cache has a second tier, even if the cache is switched off.
     #[inline]
     pub(crate) fn has_second_tier(&self) -> bool {
         self.copies.get().is_some()
     }
 
-    /// Call it for each key that is used without a namespace.
+    /// Sets [`Copies::has_raw_keys_of_functions`] if necessary. Call it for each key that is used without a
+    /// namespace.
     #[inline]
     pub(crate) fn note_raw_key(&self, key: Key<'_>) {
         if let Some(copies) = self.copies.get()
@@ -66,7 +68,11 @@ impl Engine {
         markers: Option<SeenMarkers>,
     ) -> Option<Arc<Near>> {
         let copies = self.copies.get()?;
-        let length = if let CopyUse::NotYet = copy_use { 0 } else { nanos(copies.lease) };
+        let length = match copy_use {
+            CopyUse::NotYet => 0,
+            CopyUse::Once | CopyUse::Leased(_) => nanos(copies.lease),
+        };
+        // The time counts from before the read, because the value may have been invalidated right after that.
         let mut near = Near::new(read_stamp.at.plus(length), read_stamp.stamp, &copies.caught_up);
         if let CopyUse::Leased(lease) = copy_use {
             near.begin_lease(lease.end());

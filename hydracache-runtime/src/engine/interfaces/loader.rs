@@ -43,7 +43,7 @@ pub(crate) trait Loader {
     fn error(&mut self) -> &mut dyn ErrorSlot;
 }
 
-/// The same for a loader of many keys. A key is named by its position in the call.
+/// As [`Loader`], for many keys. A key is named by its position in the call.
 pub(crate) trait BulkLoader {
     fn body(&mut self) -> &mut dyn Cancel;
 

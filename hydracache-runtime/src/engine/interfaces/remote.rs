@@ -37,7 +37,7 @@ pub(crate) trait Remote: Any + Send + Sync {
         may_add_tags: bool,
     ) -> BoxFuture<'a, Option<RemoteWrite>>;
 
-    /// For the latest invalidation that is not published yet.
+    /// The ticket of the latest invalidation that is not published yet.
     fn last_ticket(&self) -> Option<Ticket>;
 
     /// `None` if nothing is published.
@@ -46,7 +46,7 @@ pub(crate) trait Remote: Any + Send + Sync {
     /// Tells the cache its name in a runtime, which is empty for the default cache, and all caches there.
     fn enter_runtime(&self, engine: &Engine, name: &str, all: &mut dyn Iterator<Item = &Engine>);
 
-    /// The sweeper calls it several times a second.
+    /// The sweeper calls this several times a second.
     fn tick(&self);
 }
 
@@ -160,15 +160,20 @@ pub(crate) trait TierWritePermit: Send + Sync {
 }
 
 impl RemoteWrite {
-    /// How the copy in memory may be used, and its markers. `adds_tags`: the value has tags that were not
-    /// known before the load. The tier does not report their changes until [`TierWritePermit::store`] has
-    /// read their markers, unless it reports all changes.
+    /// How the copy in memory may be used, and its markers if they are all known.
+    ///
+    /// `adds_tags` says that the value has tags which were not known before the load. The tier does not
+    /// report their changes until [`TierWritePermit::store`] has read their markers, unless it reports all
+    /// changes.
     pub(crate) fn of_copy(&self, adds_tags: bool) -> (CopyUse, Option<SeenMarkers>) {
-        let adds_tags = adds_tags && !self.seen.as_ref().is_some_and(SeenMarkers::is_unread);
-        match &self.copy_use {
-            CopyUse::Leased(_) if adds_tags => (CopyUse::NotYet, None),
-            copy_use => (copy_use.clone(), self.seen.clone().filter(|_| !adds_tags && !self.overwrites)),
+        let lacks_markers = adds_tags && !self.seen.as_ref().is_some_and(SeenMarkers::is_unread);
+        if lacks_markers && matches!(self.copy_use, CopyUse::Leased(_)) {
+            return (CopyUse::NotYet, None);
         }
+        // An overwrite changes the marker of the key, so those from before it are not the markers of the
+        // copy.
+        let markers = if lacks_markers || self.overwrites { None } else { self.seen.clone() };
+        (self.copy_use.clone(), markers)
     }
 }
 
@@ -178,7 +183,7 @@ impl Engine {
         self.remote.get().map(|remote| &**remote)
     }
 
-    /// Only the first call creates it.
+    /// The connection of the cache to other processes. Only the first call creates it.
     pub(crate) fn connect(&self, remote: impl FnOnce() -> Arc<dyn Remote>) -> &dyn Remote {
         &**self.remote.get_or_init(remote)
     }
