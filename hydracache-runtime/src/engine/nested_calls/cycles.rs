@@ -31,14 +31,19 @@ impl Depth {
 /// at least one row of each load is needed by no other.
 #[inline]
 pub(crate) fn cycle(claims: &[Arc<Claim>]) -> Option<Error> {
-    claims.iter().any(|claim| claim.concurrent_loads >= 2).then(|| find_cycle(claims))?
+    // A cycle needs two ancestors with the same key, and those are running loads of that key.
+    let is_repeated = claims.iter().any(|claim| claim.concurrent_loads >= 2);
+    if is_repeated { find_cycle(claims) } else { None }
 }
 
+/// The error for `claims`, if at least two ancestors load the same keys, and too many levels lie below the
+/// outermost of them.
 #[cold]
 fn find_cycle(claims: &[Arc<Claim>]) -> Option<Error> {
     let first = &claims[0];
     // A loader may handle the error and go on. It must not descend that far for each of its calls.
     let is_known = first.parent()?.is_in_cycle.load(Ordering::Relaxed);
+    // If the whole stack of loads is shallow, no part of it is too deep. That spares the search.
     if !is_known && !first.depth.is_endless_since(Depth::default()) {
         return None;
     }
@@ -46,33 +51,43 @@ fn find_cycle(claims: &[Arc<Claim>]) -> Option<Error> {
     let is_repeated = |load: &Claim| {
         Arc::ptr_eq(&load.engine, &first.engine) && load.served().all(|key| keys.contains(key.as_str()))
     };
-    let ancestors = || std::iter::successors(first.parent(), |load| load.parent());
-    let mut repeated = ancestors().filter(|load| is_repeated(load));
-    let (nearest, second) = repeated.next().zip(repeated.next())?;
+    let mut repeated = ancestors(first).filter(|load| is_repeated(load));
+    let nearest = repeated.next()?;
+    let second = repeated.next()?;
     if !is_known {
         let outermost = repeated.last().unwrap_or(second);
         if !first.depth.is_endless_since(outermost.depth) {
             return None;
         }
-        for load in ancestors().take_while(|load| load.id() >= outermost.id()) {
+        // A load is younger than its parent, so the ids fall along the ancestors.
+        for load in ancestors(first).take_while(|load| load.id() >= outermost.id()) {
             load.is_in_cycle.store(true, Ordering::Relaxed);
         }
     }
-    let mut chain: Vec<_> = ancestors().take_while(|load| load.id() >= nearest.id()).collect();
+    // The error shows one round of the cycle. `nearest` loads the same keys as `claims`, so it stands for
+    // both ends.
+    let mut chain: Vec<_> = ancestors(first).take_while(|load| load.id() >= nearest.id()).collect();
     chain.insert(0, nearest);
     Some(error_of(&chain))
 }
 
-/// `chain` begins with the innermost load.
+/// The loads around `claim`, the innermost first.
+fn ancestors(claim: &Claim) -> impl Iterator<Item = Arc<Claim>> {
+    std::iter::successors(claim.parent(), |load| load.parent())
+}
+
+/// The first keys of a load, for a message.
+fn listed_keys(load: &Claim) -> String {
+    let keys = load.served().take(LISTED_KEYS).map(|key| format!("`{}`", key_preview(key.as_str())));
+    keys.collect::<Vec<_>>().join(", ")
+}
+
+/// The error that lists the loads of a cycle. `chain` begins with the innermost load.
 fn error_of(chain: &[Arc<Claim>]) -> Error {
-    let name = |load: &Arc<Claim>| {
-        let keys = load.served().take(LISTED_KEYS).map(|key| format!("`{}`", key_preview(key.as_str())));
-        keys.collect::<Vec<_>>().join(", ")
-    };
     let message = format!(
         "a load waits for itself: {}; break this cycle: the loader of one of these keys must not read the next \
          one through the cache",
-        chain.iter().rev().map(name).collect::<Vec<_>>().join(" -> ")
+        chain.iter().rev().map(|load| listed_keys(load)).collect::<Vec<_>>().join(" -> ")
     );
     Error::new(ErrorKind::LoadCycle, message)
 }

@@ -43,17 +43,21 @@ impl Edge {
     /// The edge from the calling loader to a claim that it joins. `None` outside a loader.
     pub(crate) fn join(claim: &Claim) -> Result<Option<Self>, WouldDeadlock> {
         let Some(caller) = parent().or_else(|| spawner()?.upgrade()) else { return Ok(None) };
-        // Dropped after the lock: the last reference to a claim may be the last one to its cache, whose
-        // values run user code when they are dropped.
-        let (mut waiting, loader);
-        waiting = vec![Arc::clone(&caller)];
+        // These two are declared before the guard, so that they are dropped after it. The last reference to a
+        // claim may be the last one to its cache, whose values run user code when they are dropped.
+        let mut waiting = vec![Arc::clone(&caller)];
+        let loader;
         let mut graph = GRAPH.lock();
+        // The keys of a bulk load share one loader, see `stand_for`, which sets this field under the same
+        // lock.
         loader = claim.loader.get().and_then(Weak::upgrade);
         let target = loader.as_deref().unwrap_or(claim);
-        if graph.includes(target, &mut waiting) {
+        let target_waits_for_caller = graph.search_waiting(target, &mut waiting);
+        if target_waits_for_caller {
             return Err(WouldDeadlock);
         }
-        // Below the target, so that the next edge to it needs no search.
+        // All these loads now wait for the target, so their ranks must not exceed its own. They go one lower,
+        // so that their next edge to it needs no search.
         let rank = target.rank().saturating_sub(1);
         for load in &waiting {
             load.lowered_rank.fetch_min(rank, Ordering::Relaxed);
@@ -73,11 +77,13 @@ impl Claim {
         for other in others {
             other.loader.get_or_init(|| Arc::downgrade(self));
         }
+        // Edges that exist already are listed under the ids of the other claims. A search must follow them
+        // too.
         let joined = others.iter().map(|other| other.id()).filter(|id| graph.joiners(*id).next().is_some());
         let _ = self.rare_or_new().joined_early.set(joined.collect());
     }
 
-    /// Call it under the lock of the graph.
+    /// The rank of the load, see the module. Call it under the lock of the graph.
     fn rank(&self) -> u64 {
         self.id().min(self.lowered_rank.load(Ordering::Relaxed))
     }
@@ -90,15 +96,24 @@ impl Drop for Edge {
 }
 
 impl Graph {
-    /// Adds the loaders that wait for those in `waiting`, down to the rank of `wanted`. Returns whether that
-    /// is one of them.
-    fn includes(&self, wanted: &Claim, waiting: &mut Vec<Arc<Claim>>) -> bool {
-        let (mut seen, mut next) = (HashSet::with_hasher(RandomState::default()), 0);
+    /// Whether `wanted` is a loader in `waiting`, or waits for one of them, also through others.
+    ///
+    /// `waiting` is the queue of a breadth-first search. The loaders that were found stay in it, because the
+    /// caller lowers their ranks, and must drop them after the lock.
+    fn search_waiting(&self, wanted: &Claim, waiting: &mut Vec<Arc<Claim>>) -> bool {
+        let mut seen = HashSet::with_hasher(RandomState::default());
+        let mut next = 0;
         while let Some(loader) = waiting.get(next).cloned() {
             next += 1;
-            if loader.rank() < wanted.rank() || !seen.insert(loader.id()) {
+            // `wanted` waits only for loads of at least its own rank.
+            if loader.rank() < wanted.rank() {
                 continue;
             }
+            let is_new = seen.insert(loader.id());
+            if !is_new {
+                continue;
+            }
+            // A loader is awaited by the load that leads it, and by those that have joined one of its keys.
             waiting.extend(loader.waiting_load());
             if loader.id() == wanted.id() {
                 return true;
@@ -111,6 +126,7 @@ impl Graph {
         false
     }
 
+    /// The loaders that have joined the claim with this id.
     fn joiners(&self, id: u64) -> impl Iterator<Item = &Weak<Claim>> {
         self.edges.values_in((id, 0)..(id + 1, 0))
     }

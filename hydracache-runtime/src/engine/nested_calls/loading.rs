@@ -13,7 +13,8 @@ use crate::problem::ProblemKind;
 const MANY_QUERIES: u32 = 10;
 
 impl Claim {
-    /// For a bulk load. Each key is charged for all dependencies, and takes them to the second tier.
+    /// Makes the dependencies of a bulk load coarser, the more keys it has. Each key is charged for all of
+    /// them, and takes them to the second tier.
     pub(crate) fn divide_dependency_limit(&self, keys: usize) {
         if let Some(reads) = self.reads.get() {
             reads.track(|all| all.divide_limit(keys));
@@ -24,13 +25,16 @@ impl Claim {
     #[inline]
     pub(crate) fn dependencies(&self) -> Option<Arc<Dependencies>> {
         let all = self.share_dependencies(self.reads.get()?.seal());
+        // A hit remembers that the dependencies hold. So the other caches must tell this one of their
+        // changes.
         for other in all.others() {
             other.add_dependent(self.engine.id(), || Arc::downgrade(&self.engine) as _);
         }
         Some(all)
     }
 
-    /// Tracks a call that missed, for the loader around it.
+    /// Tracks the key and the tags of a call that missed, for the loader around it. Also makes the call a
+    /// part of the recursions of `parent`.
     #[inline]
     pub(crate) fn track_miss(&self, parent: Option<&Arc<Self>>) {
         if let Some(stamp) = self.engine.begin_read() {
@@ -38,8 +42,12 @@ impl Claim {
             self.engine.track_versions(self.read_stamp.stamp, self.key.as_str(), &self.tags);
         }
         // A write reads its own result back, so it takes nothing from a recursion around it.
-        if let Some(parent) = parent.filter(|parent| parent.write == self.write) {
-            self.recursions_in(Some(parent.recursions_in(None)));
+        if let Some(parent) = parent
+            && parent.write == self.write
+        {
+            // A parent without recursions of its own is an outermost load.
+            let outer = parent.recursions_in(None);
+            self.recursions_in(Some(outer));
         }
     }
 
@@ -53,25 +61,37 @@ impl Claim {
 
     #[cold]
     fn count_inner_query(&self) {
-        let Some((outer, counters)) = self.parent().zip(self.counters.as_ref()) else { return };
+        let Some(outer) = self.parent() else { return };
+        let Some(counters) = &self.counters else { return };
+        // A function is identified by the address of its counters.
         let function = Arc::as_ptr(counters).addr();
         let mut all = outer.rare_or_new().inner_queries.lock();
-        let at = all.iter().position(|(known, _)| *known == function).unwrap_or_else(|| {
-            all.push((function, 0));
-            all.len() - 1
-        });
-        all[at].1 = all[at].1.saturating_add(1);
-        if all[at].1 >= MANY_QUERIES {
-            counters.recorded_profile().record_many_queries(outer.tags.namespace_name(), all[at].1);
+        let at = match all.iter().position(|(known, _)| *known == function) {
+            Some(at) => at,
+            None => {
+                all.push((function, 0));
+                all.len() - 1
+            }
+        };
+        let (_, count) = &mut all[at];
+        *count = count.saturating_add(1);
+        if *count >= MANY_QUERIES {
+            counters.recorded_profile().record_many_queries(outer.tags.namespace_name(), *count);
         }
     }
 
-    /// Warns about a key whose loader invalidates what it has read, each time.
+    /// Reports a key whose loader invalidates what it has read, in several loads in a row. Such a key is
+    /// never cached.
     #[inline]
     pub(crate) fn check_own_writes(&self, is_stored: bool) {
         let Some(reads) = self.reads.get() else { return };
-        let has_done_so = !is_stored && reads.has_written();
-        if self.engine.version_table().always_invalidates_itself(self.key.hash_value(), has_done_so) {
+        let has_invalidated_itself = !is_stored && reads.has_written();
+        // Each load is recorded, because one that was stored ends the series.
+        let does_so_always = self
+            .engine
+            .version_table()
+            .always_invalidates_itself(self.key.hash_value(), has_invalidated_itself);
+        if does_so_always {
             self.report_problem(
                 ProblemKind::InvalidatesItself,
                 &"that has happened in several loads in a row",
@@ -79,17 +99,21 @@ impl Claim {
         }
     }
 
+    /// The recursions of this load. The first call creates them, inside `outer`. Later calls ignore `outer`.
     fn recursions_in(&self, outer: Option<&Recursions>) -> &Recursions {
         self.recursions.get_or_init(|| {
             Box::new(Recursions::new(outer, self.engine.id(), name_prefix(self.key.as_str())))
         })
     }
 
+    /// `None` unless enough loads of its function are around this one to count as a recursion.
     #[inline]
     pub(super) fn recursion(&self) -> Option<&Recursions> {
-        self.recursions
-            .get()
-            .filter(|all| all.is_deep(self.write != 0 && version_of(self.key.as_str()).is_some()))
+        let recursions = self.recursions.get()?;
+        // Only an annotated function has a version in its keys. Inside a write, whose loads may store
+        // nothing, a single repetition of such a function counts.
+        let is_sure = self.write != 0 && version_of(self.key.as_str()).is_some();
+        if recursions.is_deep(is_sure) { Some(recursions) } else { None }
     }
 
     pub(crate) fn is_in_recursion(&self) -> bool {
@@ -99,7 +123,10 @@ impl Claim {
     /// Whether `load` belongs to the recursion around this call. Then its outcome is recent enough for that
     /// recursion, whatever was invalidated since.
     pub(crate) fn shares_recursion_with(&self, load: &Self) -> bool {
-        self.recursion().zip(load.recursions.get()).is_some_and(|(own, other)| own.is_same(other))
+        match (self.recursion(), load.recursions.get()) {
+            (Some(own), Some(other)) => own.is_same(other),
+            _ => false,
+        }
     }
 
     #[inline]
@@ -113,6 +140,7 @@ impl Claim {
         let recursion = self.recursion()?;
         let entry = recursion.kept(&self.key)?;
         recursion.outermost_states().reuse.record_hit();
+        // The value is recent enough only for this recursion, and so is whatever is made of it.
         keep_private();
         Some(entry)
     }

@@ -1,4 +1,7 @@
-//! Connects a cache to the tracking of [nested calls](crate::dependency), whose rules are numbered there.
+//! Cached calls inside loaders: what the engine does when one load runs inside another.
+//!
+//! What an entry depends on is kept by the layer [`dependency`](crate::dependency), which knows no engine and
+//! numbers the rules. This folder applies those rules to the reads, loads and writes of a cache.
 //!
 //! | file | contains |
 //! |---|---|
@@ -7,7 +10,7 @@
 //! | `states.rs` | the *states* of a recursion: the values that it has loaded |
 //! | `tracking.rs` | how a loader leaves calls out of its dependencies, and how a loader or a write takes other tasks in |
 //! | `writing.rs` | rule 1: a change of a cache reaches the entries that were made of it |
-//! | `deadlock.rs` | would a wait for another load deadlock? |
+//! | `deadlock.rs` | whether a wait for another load would deadlock |
 //! | `cycles.rs` | loads that need their own key without end |
 
 pub(super) mod cycles;
@@ -27,16 +30,22 @@ pub(crate) use tracking::tracked_in;
 pub use tracking::{tracked, tracked_sync, untracked, untracked_sync};
 
 impl Engine {
-    /// From the first call on, each change of the cache is recorded.
+    /// The key version table, which the first call creates. From then on, each change of the cache is
+    /// recorded there.
     #[inline]
     pub(crate) fn version_table(&self) -> &Arc<KeyVersionTable> {
         self.version_table.get().unwrap_or_else(|| self.open_version_table())
     }
 
+    /// The key version table, without creating it. `None` until the cache needs one.
+    pub(crate) fn known_version_table(&self) -> Option<&Arc<KeyVersionTable>> {
+        self.version_table.get()
+    }
+
     #[cold]
     fn open_version_table(&self) -> &Arc<KeyVersionTable> {
-        // Created before `OnceLock` locks: the models cannot schedule a thread that waits for a lock of
-        // `std`.
+        // The table is created before `OnceLock` locks, because the models cannot schedule a thread that
+        // waits for a lock of `std`.
         let version_table = KeyVersionTable::new(
             Arc::clone(&self.config.clock),
             self.config.lease.as_ref(),
@@ -53,15 +62,9 @@ impl Dependent for Engine {
     }
 }
 
-impl Engine {
-    /// `None` until the cache needs one.
-    pub(crate) fn known_version_table(&self) -> Option<&Arc<KeyVersionTable>> {
-        self.version_table.get()
-    }
-}
-
 impl Drop for Engine {
-    /// Entries of other caches may keep the key version table alive.
+    /// Closes the key version table, which entries of other caches may keep alive. A loader that has read a
+    /// closed cache does not depend on it, see `Reads::seal`.
     fn drop(&mut self) {
         if let Some(version_table) = self.version_table.get()
             && !std::thread::panicking()

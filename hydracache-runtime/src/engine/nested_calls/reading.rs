@@ -11,11 +11,11 @@ use crate::engine::context::frame::{
 };
 use crate::engine::write_targets::Writes;
 use crate::entry::Entry;
-use crate::key::Key;
 use crate::key::tag::{EntryTags, TagVersion};
-use crate::key::without_version;
+use crate::key::{Key, without_version};
 use crate::lease::{CopyUse, SeenMarkers};
 
+/// Calls `work` with the dependencies of the loader around this call, if it tracks the call and still runs.
 #[inline]
 pub(super) fn track(work: impl FnOnce(&mut Dependencies)) {
     with_reads(|reads| reads.track(work));
@@ -27,7 +27,8 @@ pub(crate) fn track_stale(entry: &Entry) {
 }
 
 impl Engine {
-    /// The stamp of a read inside a loader. Take it before looking.
+    /// The stamp of a read inside a loader, or `None` outside one. Take it before the look-up, so that a
+    /// change during the look-up breaks the dependency.
     #[inline]
     pub(crate) fn begin_read(&self) -> Option<u64> {
         if is_plain() { None } else { self.begin_read_in_frame() }
@@ -39,38 +40,47 @@ impl Engine {
         if may_be_in_write() {
             with_writes(Writes::record_read);
         }
-        is_tracked().then(|| {
-            self.version_table();
-            // Either a writer sees the key version table, or this read sees its change.
-            fence(Ordering::SeqCst);
-            self.validity.seq()
-        })
+        if !is_tracked() {
+            return None;
+        }
+        // Writers record their changes only once the table exists, so it is created before the stamp is read.
+        self.version_table();
+        // Pairs with the fence in `DependencyUpdate::record`: either a writer sees the table, or this read
+        // sees its change.
+        fence(Ordering::SeqCst);
+        Some(self.validity.seq())
     }
 
     /// Tracks a key and the entry that it had.
     pub(crate) fn track_key(&self, stamp: u64, key: &str, entry: Option<&Entry>) {
+        // In a large recursion, one version for all keys of the function stands for those of the single keys.
         if let Some(all_keys) = parent().as_ref().and_then(|load| load.version_of_all_keys(self, key)) {
             return self.track_key_version(stamp, key, (Kind::KeyPrefix, all_keys), entry);
         }
         let version = || self.version_table().version(Kind::Key, &without_version(key));
         match entry {
             Some(entry) => {
-                self.track_key_version(stamp, key, (Kind::Key, entry.key_version(version)), Some(entry));
+                // The entry remembers the version, for later reads and for `track_hot_entry`.
+                let version = entry.key_version(version);
+                self.track_key_version(stamp, key, (Kind::Key, version), Some(entry));
             }
             None => self.track_key_version(stamp, key, (Kind::Key, &version()), None),
         }
     }
 
-    /// The same without the whole key. Returns `false` unless a loader has read the entry in the store
-    /// before.
+    /// As [`track_key`](Self::track_key), for a thread-local hit, which does not have the whole key.
+    ///
+    /// Returns `false` and tracks nothing if the entry does not know the version of its key. The call must
+    /// then read it in the store.
     #[inline]
     pub(in crate::engine) fn track_hot_entry(&self, stamp: u64, name: &str, entry: &Entry) -> bool {
-        entry
-            .known_key_version()
-            .map(|version| self.track_key_version(stamp, name, (Kind::Key, version), Some(entry)))
-            .is_some()
+        let Some(version) = entry.known_key_version() else { return false };
+        self.track_key_version(stamp, name, (Kind::Key, version), Some(entry));
+        true
     }
 
+    /// Makes the loader depend on the flush of this cache, on `version`, and on all that ends `entry`. `name`
+    /// is only for the reports.
     #[inline]
     fn track_key_version(
         &self,
@@ -99,6 +109,7 @@ impl Engine {
         self.record_nested_read(key);
     }
 
+    /// Tells the profile of the function around this call which function it reads, if this cache is observed.
     #[inline]
     fn record_nested_read(&self, key: &str) {
         if self.observer().is_some()
@@ -110,14 +121,12 @@ impl Engine {
 
     /// Tracks all keys of a function, for a call whose key is not known.
     pub(crate) fn track_any_key(&self, stamp: u64, namespace: &str) {
-        let (version_table, name) = (self.version_table(), without_version(namespace));
+        let version_table = self.version_table();
+        let name = without_version(namespace);
         track(|all| {
-            all.of_cache(version_table).add_flush(stamp);
-            all.of_cache(version_table).add(
-                Kind::KeyPrefix,
-                &version_table.version(Kind::KeyPrefix, &name),
-                stamp,
-            );
+            let here = all.of_cache(version_table);
+            here.add_flush(stamp);
+            here.add(Kind::KeyPrefix, &version_table.version(Kind::KeyPrefix, &name), stamp);
         });
     }
 
@@ -134,25 +143,30 @@ impl Engine {
         track(|all| {
             self.add_own_parts(all.of_cache(self.version_table()), entry);
             self.add_inner_parts(all, entry);
+            // An abandoned write may change the value at any moment, without an invalidation.
             all.is_incomplete |= self.is_in_doubt(key, &entry.tags);
         });
     }
 
     /// Tracks an entry that the loader stores itself, if it has found the key absent.
     pub(in crate::engine) fn track_own_entry(&self, key: Key<'_>, entry: &Entry) {
-        if let (Some(reads), Some(version_table)) = (reads_so_far(), self.version_table.get())
-            && reads.fills_absent(version_table, &without_version(key.as_str()))
-        {
+        let Some(reads) = reads_so_far() else { return };
+        let Some(version_table) = self.version_table.get() else { return };
+        let was_absent = reads.fills_absent(version_table, &without_version(key.as_str()));
+        if was_absent {
             self.track_entry(key, entry);
         }
     }
 
-    /// The dependencies of an outcome that lacks the value from which its tags come: `inner`, and every tag.
+    /// The dependencies of an outcome whose tags would have come from a value that it lacks, such as an
+    /// error. These tags are unknown, so the outcome depends on every tag, besides on `inner`.
     pub(crate) fn with_any_tag(&self, inner: Option<&Dependencies>, stamp: u64) -> Arc<Dependencies> {
-        let (version_table, reads) = (self.version_table(), Reads::new(self.version_table()));
+        let version_table = self.version_table();
+        let reads = Reads::new(version_table);
         reads.track(|all| {
             if let Some(inner) = inner {
                 all.add_all(inner);
+                // The result replaces `inner`, so it also needs the two facts that `add_all` leaves out.
                 all.add_end(version_table, inner.end(true));
                 all.is_private = inner.is_private;
             }
@@ -168,12 +182,16 @@ impl Engine {
             if let Some(namespace) = tags.namespace() {
                 here.add(Kind::Namespace, namespace, stamp);
             }
-            tags.names().for_each(|tag| here.add(Kind::Tag, &self.validity.tags.version(tag), stamp));
+            for tag in tags.names() {
+                here.add(Kind::Tag, &self.validity.tags.version(tag), stamp);
+            }
+            // An abandoned write may change the value at any moment, without an invalidation.
             all.is_incomplete |= self.is_in_doubt(key.into(), tags);
         });
     }
 
-    /// Tracks a read that skipped the second tier, which therefore will not report its changes.
+    /// Tracks a read that skipped the second tier. The tier will not report its changes, so the outer value
+    /// may be used for one lease only.
     pub(crate) fn track_unreported(&self) {
         track(|all| {
             if let Some(near) = self.near(self.read_stamp(), &CopyUse::Once, Some(SeenMarkers::default())) {
@@ -182,6 +200,7 @@ impl Engine {
         });
     }
 
+    /// Adds the namespace, the tags and the lease of an entry of this cache.
     #[inline]
     fn add_own_parts(&self, here: &mut OfCache, entry: &Entry) {
         if let Some(namespace) = entry.tags.namespace() {
@@ -195,6 +214,7 @@ impl Engine {
         }
     }
 
+    /// Adds the expiry of an entry, and all that its own loader has read. So the dependencies stay flat.
     #[inline]
     fn add_inner_parts(&self, all: &mut Dependencies, entry: &Entry) {
         all.add_end(self.version_table(), entry.fresh_until());

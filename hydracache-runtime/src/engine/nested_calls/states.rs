@@ -1,8 +1,8 @@
-//! The *states* of a recursion: the values that it has loaded. It keeps them until its outermost call
-//! returns, because one that branches takes exponential time if they are evicted.
+//! The *states* of a recursion: the values that it has loaded.
 //!
-//! Large states are kept only once the recursion has needed one of them twice. Until then it keeps the latest
-//! few.
+//! A recursion keeps its states until its outermost call returns, because one that branches takes exponential
+//! time if they are evicted. Large states are kept only once the recursion has needed one of them twice.
+//! Until then it keeps the latest few.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::atomic::Ordering::Relaxed;
@@ -19,7 +19,7 @@ use crate::memory::Size;
 use crate::memory::store::Displaced;
 use crate::problem::ProblemKind;
 
-/// What the recursions of a cache may keep, if that is bounded in entries.
+/// How many bytes a recursion may keep in a cache that is bounded in entries.
 const MAX_BYTES: u64 = 1 << 30;
 
 /// The estimated memory of a state besides its value.
@@ -40,9 +40,11 @@ const EXACT_STATES: u64 = 4_096;
 /// What limits the states of a recursion.
 #[derive(Clone, Copy)]
 enum Room {
+    /// The size that the function has for itself.
     OfFunction(Size),
     /// The `max_bytes` of the cache.
     OfCache(u64),
+    /// [`MAX_BYTES`], because the cache is bounded in entries.
     Default,
 }
 
@@ -57,12 +59,18 @@ impl Room {
 
     /// How much may be kept outside the store.
     fn spare(self) -> u64 {
-        if let Self::OfCache(bytes) = self { bytes / 2 } else { self.size().weight() }
+        match self {
+            Self::OfCache(bytes) => bytes / 2,
+            Self::OfFunction(_) | Self::Default => self.size().weight(),
+        }
     }
 
+    /// How much of this room a state takes.
     fn weigh(self, entry: &Entry, states: &States) -> u64 {
         match self {
+            // Each entry of such a cache weighs 1, so the value that was measured last stands for this one.
             Self::Default => STATE_BYTES + states.value_bytes.load(Relaxed),
+            // An entry that is too large, or could not be weighed, has no weight.
             _ if entry.weight() == 0 => STATE_BYTES,
             _ => entry.weight().into(),
         }
@@ -73,34 +81,47 @@ impl Claim {
     /// `None` unless the load is inside another one of its function.
     #[inline]
     fn as_state(&self) -> Option<&Recursions> {
-        self.recursions.get().filter(|all| all.is_deep(self.tags.have_namespace()))
+        let recursions = self.recursions.get()?;
+        // Raw keys count as one function if they share their first segment, which may be a coincidence.
+        let is_sure = self.tags.have_namespace();
+        if recursions.is_deep(is_sure) { Some(recursions) } else { None }
     }
 
     fn room(&self) -> Room {
-        match (self.engine.memory.partitions.of(self.key.as_key()), self.engine.config()) {
-            (Some(own), _) => Room::OfFunction(own.size),
+        if let Some(own) = self.engine.memory.partitions.of(self.key.as_key()) {
+            return Room::OfFunction(own.size);
+        }
+        let config = self.engine.config();
+        if !config.in_bytes {
+            Room::Default
+        } else if config.capacity == 0 {
             // The capacity of a custom store is not known.
-            (None, config) if config.in_bytes && config.capacity == 0 => Room::OfCache(MAX_BYTES),
-            (None, config) if config.in_bytes => Room::OfCache(config.capacity),
-            (None, _) => Room::Default,
+            Room::OfCache(MAX_BYTES)
+        } else {
+            Room::OfCache(config.capacity)
         }
     }
 
     /// How many large states a recursion keeps while it has needed none twice.
     fn latest_states(&self) -> u64 {
-        match self.engine.config() {
-            config if config.in_bytes || config.capacity == 0 => FEW_STATES,
-            config => (config.capacity / 4).max(config.capacity.min(FEW_STATES)),
+        let config = self.engine.config();
+        let is_capacity_in_entries = !config.in_bytes && config.capacity != 0;
+        if !is_capacity_in_entries {
+            return FEW_STATES;
         }
+        let at_least = config.capacity.min(FEW_STATES);
+        (config.capacity / 4).max(at_least)
     }
 
-    /// The same, or `None` if it keeps all.
+    /// How many states the recursion may keep now. `None` if only their weight limits them, because they are
+    /// small, or one was needed twice.
     #[inline]
     fn most_states(&self, owner: &States) -> Option<usize> {
-        owner.reuse.is_in_doubt().then(|| self.latest_states().try_into().ok())?
+        if owner.reuse.is_in_doubt() { self.latest_states().try_into().ok() } else { None }
     }
 
-    /// Call it right after the entry was stored, under the same lock of its key.
+    /// Protects the entry of a state from eviction. Call it right after the entry was stored, under the same
+    /// lock of its key.
     #[inline]
     pub(in crate::engine) fn pin_state(&self, entry: &Arc<Entry>, displaced: &mut Displaced) {
         if let Some(recursions) = self.as_state() {
@@ -108,38 +129,46 @@ impl Claim {
         }
     }
 
+    /// Pins an entry, and unpins the oldest ones above the limits. Those go to `displaced`, because no value
+    /// may be dropped under the lock of the key.
     fn pin(&self, recursions: &Recursions, entry: &Arc<Entry>, displaced: &mut Displaced) {
-        let (room, owner) = (self.room(), recursions.outermost_states());
+        let room = self.room();
+        let owner = recursions.outermost_states();
+        // `States::end` sets `has_ended` before it takes this lock. So no pin is added after it has removed
+        // them.
         let mut pins = owner.pins.lock();
-        if !matches!(room, Room::OfFunction(_)) && !owner.has_ended.load(Relaxed) {
-            let pins = pins.get_or_insert_with(|| self.engine.memory.new_pins());
-            pins.add(self.key.clone(), entry, room.weigh(entry, recursions.states()));
-            pins.trim(room.spare(), |entry| displaced.take(entry));
-            if self
-                .most_states(owner)
-                .is_some_and(|most| pins.trim_unread(most, |entry| displaced.take(entry)))
-            {
+        let has_own_size = matches!(room, Room::OfFunction(_));
+        if has_own_size || owner.has_ended.load(Relaxed) {
+            return;
+        }
+        let pins = pins.get_or_insert_with(|| self.engine.memory.new_pins());
+        pins.add(self.key.clone(), entry, room.weigh(entry, recursions.states()));
+        pins.trim(room.spare(), |entry| displaced.take(entry));
+        if let Some(most) = self.most_states(owner) {
+            // A pinned state that has had a hit shows that the recursion does need states twice.
+            let has_found_hit = pins.trim_unread(most, |entry| displaced.take(entry));
+            if has_found_hit {
                 owner.reuse.record_hit();
             }
         }
     }
 
-    /// For an entry that was not stored.
+    /// Lets the recursion around this load, if there is one, keep an entry that was not stored.
     pub(crate) fn keep_for_recursion(&self, entry: &Arc<Entry>) {
+        // An entry that can be weighed has the weight 0 only if the cache has refused it for its size.
         let is_too_large =
             entry.weight() == 0 && (self.settings.weight.is_some() || entry.stored.has_weight());
-        if !is_too_large && let Some(recursions) = self.recursion() {
-            let room = self.room();
-            recursions.keep(
-                &self.key,
-                Arc::clone(entry),
-                room.weigh(entry, recursions.states()),
-                (room.spare(), self.most_states(recursions.outermost_states()).unwrap_or(usize::MAX)),
-            );
+        if is_too_large {
+            return;
         }
+        let Some(recursions) = self.recursion() else { return };
+        let room = self.room();
+        let weight = room.weigh(entry, recursions.states());
+        let most = self.most_states(recursions.outermost_states()).unwrap_or(usize::MAX);
+        recursions.keep(&self.key, Arc::clone(entry), weight, (room.spare(), most));
     }
 
-    /// Unpins the states, if this is the outermost load. Call it without a lock.
+    /// Unpins the states, if this is the outermost load. Call it without a lock, because it may drop values.
     #[inline]
     pub(in crate::engine) fn end_recursion(&self) {
         if let Some(all) = self.recursions.get()
@@ -149,7 +178,8 @@ impl Claim {
         }
     }
 
-    /// Call it for an outcome that may be cached, after the waiters were woken.
+    /// Counts the outcome of the load if it is a state. Call it for an outcome that may be cached, after the
+    /// waiters were woken, because it may measure the value.
     #[inline]
     pub(crate) fn count_state(&self, entry: &Entry) {
         if let Some(recursions) = self.as_state() {
@@ -157,15 +187,18 @@ impl Claim {
         }
     }
 
+    /// Adds a state to the number and the weight of its recursion. A recursion that grows large gets coarser
+    /// dependencies, and one that outgrows its room is reported.
     fn count_in(&self, recursions: &Recursions, entry: &Entry) {
-        let (states, reuse) = (recursions.states(), &recursions.outermost_states().reuse);
-        let (room, count) = (self.room(), states.count.fetch_add(1, Relaxed) + 1);
+        let states = recursions.states();
+        let reuse = &recursions.outermost_states().reuse;
+        let room = self.room();
+        let count = states.count.fetch_add(1, Relaxed) + 1;
         if count == EXACT_STATES {
             self.depend_on_all_keys(states);
         }
         let has_weight = !matches!(room, Room::Default) && entry.weight() != 0;
-        if !has_weight && count.checked_sub(self.latest_states()).is_some_and(|beyond| beyond % MEASURED == 1)
-        {
+        if !has_weight && self.is_sample(count) {
             let bytes = self.measure(entry);
             if bytes.is_none_or(|bytes| bytes > SMALL_VALUE) {
                 reuse.record_large_value();
@@ -173,44 +206,64 @@ impl Claim {
             states.value_bytes.store(bytes.unwrap_or(size_of_val(&entry.stored) as u64), Relaxed);
         }
         if reuse.is_in_doubt() {
-            return reuse.record_load(self.key.hash_value());
+            // Only the latest states are kept, so no weight adds up. A key that is loaded twice ends the
+            // doubt.
+            reuse.record_load(self.key.hash_value());
+            return;
         }
         // Up to its capacity, the cache holds values of any size anyway.
         let fits = matches!(room, Room::Default) && count <= self.engine.config().capacity;
         let weight = if fits { STATE_BYTES } else { room.weigh(entry, states) };
         let before = states.weight.fetch_add(weight, Relaxed);
+        // Only one state passes each limit, so each step below is taken once.
         let passes = |limit| (before..before + weight).contains(&limit);
-        // With exact dependencies, a state weighs several kilobytes.
-        if room.size().is_in_bytes() && passes(room.size().weight() / 8) {
+        let size = room.size();
+        let limit = size.weight();
+        // With exact dependencies, a state weighs several kilobytes. So they end long before the limit.
+        if size.is_in_bytes() && passes(limit / 8) {
             self.depend_on_all_keys(states);
         }
-        if passes(room.size().weight()) {
-            let (limit, unit) =
-                (room.size().weight(), if room.size().is_in_bytes() { "bytes" } else { "entries" });
+        if passes(limit) {
+            let unit = if size.is_in_bytes() { "bytes" } else { "entries" };
             let why = format_args!("{count} states exceed the limit of {limit} {unit}");
             self.report_problem(ProblemKind::LargeRecursion, &why);
         }
     }
 
+    /// Whether the state with this number is measured: the first one beyond those that are kept in any case,
+    /// and then one in [`MEASURED`].
+    #[inline]
+    fn is_sample(&self, count: u64) -> bool {
+        count.checked_sub(self.latest_states()).is_some_and(|beyond| beyond % MEASURED == 1)
+    }
+
     /// The bytes of a value, if they can be known. Nobody has asked for this call of `Serialize`, so its
     /// panic must not reach the caller.
     fn measure(&self, entry: &Entry) -> Option<u64> {
-        let weigh = AssertUnwindSafe(|| untracked_sync(|| entry.stored.weigh(Depth::SHALLOW)));
         let bytes = match self.settings.weight {
             Some(stated) => stated.into(),
-            None if entry.stored.may_own_memory() => catch_unwind(weigh).ok()?.ok()? as u64,
+            None if entry.stored.may_own_memory() => {
+                // Cached calls inside `Serialize` are no dependencies of the loader around this one.
+                let weigh = AssertUnwindSafe(|| untracked_sync(|| entry.stored.weigh(Depth::SHALLOW)));
+                let Ok(Ok(bytes)) = catch_unwind(weigh) else { return None };
+                bytes as u64
+            }
             None => size_of_val(&entry.stored) as u64,
         };
         Some(MAX_BYTES.min(bytes))
     }
 
+    /// From now on, a state depends on all keys of its function, and not on each state that it has read.
     #[cold]
     fn depend_on_all_keys(&self, states: &States) {
         let key = self.key.as_str();
+        let Some(table) = self.engine.known_version_table() else { return };
         // A second tier needs the exact names.
-        if let Some(table) = self.engine.known_version_table().filter(|table| !table.keeps_exact_names())
-            && version_of(key).is_some()
-        {
+        if table.keeps_exact_names() {
+            return;
+        }
+        let is_of_annotated_function = version_of(key).is_some();
+        if is_of_annotated_function {
             let _ = states.all_keys.set(table.version(Kind::KeyPrefix, name_prefix(&without_version(key))));
         }
     }
@@ -225,12 +278,19 @@ impl Claim {
         })
     }
 
-    /// Returns those of an earlier state instead, if they are the same.
+    /// Returns the dependencies of an earlier state in place of `own`, if they are the same. So the states of
+    /// a large recursion share one allocation.
     pub(super) fn share_dependencies(&self, own: Arc<Dependencies>) -> Arc<Dependencies> {
-        let states = self.recursions.get().map(Recursions::states);
-        let Some(states) = states.filter(|states| states.all_keys.get().is_some()) else { return own };
+        let Some(recursions) = self.recursions.get() else { return own };
+        let states = recursions.states();
+        // Until states depend on all keys, each has read other keys.
+        if states.all_keys.get().is_none() {
+            return own;
+        }
         let mut usual = states.usual.lock();
-        usual.take_if(|usual| !usual.can_stand_for(&own));
+        if usual.as_ref().is_some_and(|usual| !usual.can_stand_for(&own)) {
+            *usual = None;
+        }
         Arc::clone(usual.get_or_insert(own))
     }
 }

@@ -47,7 +47,9 @@ pub fn untracked_sync<R>(calls: impl FnOnce() -> R) -> R {
 /// # }
 /// ```
 pub fn tracked<F: IntoFuture>(calls: F) -> impl Future<Output = F::Output> {
-    let (caller, calls) = (Frame::current().for_other_task(), calls.into_future());
+    // This is no `async fn`: the frame must be copied now, in the caller, and not in the task that polls.
+    let caller = Frame::current().for_other_task();
+    let calls = calls.into_future();
     async move {
         let mut calls = pin!(calls);
         poll_fn(|context| Frame::current().with_caller(&caller).enter(|| calls.as_mut().poll(context))).await
@@ -68,6 +70,7 @@ pub fn tracked_sync<R>(calls: impl FnOnce() -> R) -> impl FnOnce() -> R {
 /// Awaits `calls`, and tracks what they read in `reads`, or nowhere.
 pub(crate) async fn tracked_in<F: Future>(reads: Option<Arc<Reads>>, calls: F) -> F::Output {
     let mut calls = pin!(calls);
+    // A frame belongs to a thread, so it is entered anew for each poll.
     poll_fn(|context| Frame::current().tracking_in(reads.as_ref()).enter(|| calls.as_mut().poll(context)))
         .await
 }

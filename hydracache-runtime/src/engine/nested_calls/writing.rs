@@ -8,7 +8,8 @@ use crate::engine::Engine;
 use crate::engine::context::frame::{parent, reads_so_far};
 use crate::key::without_version;
 
-/// A change in progress. It is recorded when this is dropped, so also after a panic.
+/// A change in progress. Dropping this guard breaks the dependencies on what was changed, so that also
+/// happens after a panic.
 #[must_use = "keep it until the cache is changed"]
 pub(crate) struct DependencyUpdate<'a> {
     engine: &'a Engine,
@@ -16,19 +17,24 @@ pub(crate) struct DependencyUpdate<'a> {
 }
 
 impl Engine {
-    /// Call it before the cache is changed, and drop the result after that, without a lock.
+    /// Announces a change to the entries that were made of its target. Call it before the cache is changed,
+    /// and drop the result after that, without a lock.
     pub(crate) fn writing<'a>(&'a self, mut written: Written<'a>) -> DependencyUpdate<'a> {
+        // A recursion that writes must see its own change, so it cannot use the values that it has kept.
         if let Some(recursions) = parent().as_ref().and_then(|load| load.recursions.get()) {
             recursions.forget();
         }
         if let (Some(reads), Some(version_table)) = (reads_so_far(), self.version_table.get()) {
             reads.record_write();
-            if let Written::Value(key) = written
-                && reads.fills_absent(version_table, &without_version(key.as_str()))
-            {
-                written = Written::Rewritten(key);
+            if let Written::Value(key) = written {
+                // A loader that stores a key which it has found absent must not invalidate itself by that.
+                let was_absent = reads.fills_absent(version_table, &without_version(key.as_str()));
+                if was_absent {
+                    written = Written::Rewritten(key);
+                }
             }
         }
+        // The time is recorded before the change, so that a load with a lag either sees it or is discarded.
         if let Some(version_table) = self.version_table.get() {
             version_table.record_time(written);
         }
@@ -41,13 +47,16 @@ impl Engine {
 }
 
 impl DependencyUpdate<'_> {
+    /// Bumps the versions of the change. If an entry may depend on one, hits must check their entries again,
+    /// here and in the caches that have read this one.
     fn record(&self) {
-        // Pairs with the fence in `begin_read`.
+        // Pairs with the fence in `begin_read_in_frame`: either this sees the table that a reader has just
+        // created, or that reader sees the change.
         fence(Ordering::SeqCst);
-        let (Some(version_table), validity) = (self.engine.version_table.get(), &self.engine.validity) else {
-            return;
-        };
-        if version_table.record(self.written, || validity.next_seq()) {
+        let Some(version_table) = self.engine.version_table.get() else { return };
+        let validity = &self.engine.validity;
+        let may_have_dependents = version_table.record(self.written, || validity.next_seq());
+        if may_have_dependents {
             self.engine.check_again();
             if !planted(PlantedBug::OtherCachesNotTold) {
                 version_table.tell_dependents();
