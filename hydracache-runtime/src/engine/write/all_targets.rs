@@ -5,7 +5,7 @@ use std::ptr;
 
 use smallvec::SmallVec;
 
-use super::WriteKind;
+use super::{TierReadPause, WriteKind};
 use crate::base::error::CacheResult;
 use crate::engine::{AtomicInvalidation, Engine, Initiator};
 use crate::invalidation::CacheInvalidation;
@@ -24,43 +24,66 @@ pub(crate) fn invalidate_all(targets: &[InCache<'_>]) -> WriteReceipt {
     })
 }
 
-/// The same for invalidations from an outbox, of which only a second tier is told.
+/// As [`invalidate_all`], for invalidations from an outbox, of which only a second tier is told.
 pub(crate) fn apply_all_received(targets: &[InCache<'_>]) -> WriteReceipt {
     write_all(WriteKind::Received, targets, &mut |_, (engine, what, by)| engine.invalidate_locally(what, by))
 }
 
-/// `change_memory` gets each target with its position.
+/// What a write is going to publish for one cache.
+struct Message<'a> {
+    engine: &'a Engine,
+    /// Held from the first change of this cache until the message is queued.
+    _pause: TierReadPause<'a>,
+    outdated: Vec<CacheInvalidation>,
+}
+
+/// Takes the steps of [`Engine::write`] for several targets: changes the memory for all of them, and only
+/// then publishes. `change_memory` gets each target with its position in `targets`.
 pub(super) fn write_all(
     kind: WriteKind,
     targets: &[InCache<'_>],
     change_memory: &mut dyn FnMut(usize, InCache<'_>) -> CacheResult<()>,
 ) -> WriteReceipt {
     let targets = targets.iter().enumerate().filter(|(_, (engine, what, _))| !engine.is_needless(what));
+    // A load that begins between two targets could read an entry that has not had its turn. While this guard
+    // lives, such a load stores nothing.
     let _atomic =
         AtomicInvalidation::new(targets.clone().map(|(_, (engine, what, _))| (&engine.invalidating, *what)));
-    let mut messages = SmallVec::<[(&Engine, _, Vec<CacheInvalidation>); 1]>::new();
-    let (mut local, mut panicked) = (Ok(()), None);
+    let mut messages = SmallVec::<[Message<'_>; 1]>::new();
+    let mut local = Ok(());
+    let mut panicked = None;
     for (position, &(engine, what, by)) in targets {
-        let at = messages.iter().position(|(known, ..)| ptr::eq(*known, engine)).unwrap_or_else(|| {
-            messages.push((engine, engine.pause_tier_reads(), Vec::new()));
-            messages.len() - 1
-        });
-        let applied = catch_unwind(AssertUnwindSafe(|| change_memory(position, (engine, what, by))))
-            .unwrap_or_else(|panic| {
+        let at = match messages.iter().position(|known| ptr::eq(known.engine, engine)) {
+            Some(at) => at,
+            None => {
+                messages.push(Message { engine, _pause: engine.pause_tier_reads(), outdated: Vec::new() });
+                messages.len() - 1
+            }
+        };
+        let applied = match catch_unwind(AssertUnwindSafe(|| change_memory(position, (engine, what, by)))) {
+            Ok(applied) => applied,
+            // The source has changed all the same, so the other targets and processes must still hear of it.
+            Err(panic) => {
                 panicked = Some(panic);
                 Ok(())
-            });
+            }
+        };
         if applied.is_ok() && engine.must_publish(kind) {
-            messages[at].2.extend_from_slice(what.each());
+            messages[at].outdated.extend_from_slice(what.each());
         }
         local = local.and(applied);
     }
     let mut receipt = WriteReceipt::new(local);
-    for (engine, _pause, all) in messages.into_iter().filter(|(.., all)| !all.is_empty()) {
-        receipt = receipt
-            .and(WriteReceipt::with_ticket(Ok(()), engine.publish_change(CacheInvalidation::Batch(all))));
+    for message in messages {
+        if !message.outdated.is_empty() {
+            let ticket = message.engine.publish_change(CacheInvalidation::Batch(message.outdated));
+            receipt = receipt.and(WriteReceipt::with_ticket(Ok(()), ticket));
+        }
     }
-    panicked.map_or(receipt, |panic| resume_unwind(panic))
+    if let Some(panic) = panicked {
+        resume_unwind(panic);
+    }
+    receipt
 }
 
 impl Engine {

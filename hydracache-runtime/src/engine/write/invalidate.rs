@@ -13,9 +13,7 @@ use crate::engine::{AtomicInvalidation, Change, Engine, Fact, Initiator, ReadSta
 use crate::entry::Entry;
 use crate::event::{CacheEventKind, Count, MissReason, Parts, Wakes};
 use crate::invalidation::CacheInvalidation;
-use crate::key::Key;
-use crate::key::tag;
-use crate::key::{KeyRef, covers, in_other_versions, stored, whole_segments};
+use crate::key::{Key, KeyRef, covers, in_other_versions, stored, tag, whole_segments};
 use crate::memory::store::Displaced;
 
 impl Engine {
@@ -27,7 +25,7 @@ impl Engine {
         self.remove_other_versions(key.as_key(), by);
         let removed = removed.filter(|entry| self.is_usable_now(entry));
         self.remove_other_zones(key.as_key(), by);
-        self.record_invalidation(Scope::Key, key.as_key(), Some(removed.iter().len() as u64), by);
+        self.record_invalidation(Scope::Key, key.as_key(), Some(u64::from(removed.is_some())), by);
         removed
     }
 
@@ -39,8 +37,10 @@ impl Engine {
         }
     }
 
+    /// Removes exactly this key, in no other version or zone. Returns its entry, valid or not.
     pub(in crate::engine) fn remove_one(&self, key: KeyRef<'_>, by: Initiator<'_>) -> Option<Arc<Entry>> {
         let removed = self.locked(key, |shard, displaced| {
+            // Running loads of the key must store nothing, even if there is no entry to remove.
             shard.record_write(key, self.validity.next_seq());
             self.take_out(key, by, displaced)
         });
@@ -59,13 +59,20 @@ impl Engine {
     ) -> Option<Arc<Entry>> {
         let there = self.memory.remove(key, displaced);
         if self.events.wants(CacheEventKind::Removed)
-            && let Some(entry) =
-                there.as_ref().filter(|entry| self.validity.is_valid(entry) && !entry.stored.is_failure())
+            && let Some(entry) = &there
+            && self.is_known_to_subscribers(entry)
         {
             let change = Change { kind: CacheEventKind::Removed, by };
             self.emit_event(change, displaced.wakes(), || Parts::entry(key.to_cache_key(), &entry.tags));
         }
         there
+    }
+
+    /// Whether subscribers take the entry for cached, and so must hear of its end. They never hear of a
+    /// cached error, and have had the event of the invalidation that has ended an invalid entry.
+    #[inline]
+    fn is_known_to_subscribers(&self, entry: &Entry) -> bool {
+        self.validity.is_valid(entry) && !entry.stored.is_failure()
     }
 
     /// Removes the entry of a key if its source was read before `read_stamp`. Fills that began before this
@@ -103,13 +110,15 @@ impl Engine {
         }
         self.remove_other_zones(key.as_key(), by);
         self.sweep.record_dead();
-        self.record_invalidation(Scope::Key, key.as_key(), Some(expired.iter().len() as u64), by);
+        self.record_invalidation(Scope::Key, key.as_key(), Some(u64::from(expired.is_some())), by);
         expired
     }
 
+    /// Expires exactly this key, in no other version or zone. Returns its entry if it was valid and fresh.
     fn expire_one(&self, key: KeyRef<'_>, by: Initiator<'_>) -> Option<Arc<Entry>> {
         let now = self.now();
         let (there, usable) = self.locked(key, |shard, displaced| {
+            // A running load has read the source too early, and must not store its value as a fresh one.
             if !planted(PlantedBug::ExpireDoesNotBump) {
                 shard.record_write(key, self.validity.next_seq());
             }
@@ -118,7 +127,9 @@ impl Engine {
             if let Some(entry) = &there {
                 entry.end_freshness(now);
                 entry.outdate_refreshes(self.validity.seq());
-                if usable && !entry.stored.is_failure() && entry.tell_expiry_once() {
+                // The entry stays in the store. The mark keeps the sweeper from emitting the event again.
+                let emits = usable && !entry.stored.is_failure() && entry.tell_expiry_once();
+                if emits {
                     let change = Change { kind: CacheEventKind::Expired, by };
                     self.emit_event(change, displaced.wakes(), || {
                         Parts::entry(key.to_cache_key(), &entry.tags)
@@ -136,13 +147,18 @@ impl Engine {
         tag::check_text(tag)?;
         tag::spelling::check_used(&[tag]);
         let tag = &*tag::forms::stored(tag);
-        // An implied tag has other entries, which may be made of those with this one.
-        let _atomic = (!tag::implied::by(tag).is_empty())
-            .then(|| AtomicInvalidation::of(&self.invalidating, &[CacheInvalidation::Tag(tag.to_owned())]));
+        // An implied tag has other entries, which may be made of those with this one. So all forms must be
+        // invalidated as one.
+        let _atomic = if tag::implied::by(tag).is_empty() {
+            None
+        } else {
+            Some(AtomicInvalidation::of(&self.invalidating, &[CacheInvalidation::Tag(tag.to_owned())]))
+        };
         for form in tag::implied::with_forms(tag) {
             let _writing = self.writing(Written::Tag(&form));
             self.end_tag(&form);
         }
+        // No user has written such a tag, so counters and events leave it out. Only the audit must know.
         if tag::is_internal(tag) {
             self.tell_checkers(Scope::Tag, tag.into(), by);
             return Ok(());
@@ -153,6 +169,8 @@ impl Engine {
         Ok(())
     }
 
+    /// Invalidates the entries with exactly this form of a tag. Counts nothing, emits no event, and does not
+    /// tell the key version table.
     pub(in crate::engine) fn end_tag(&self, form: &str) {
         let fill = self.validity.invalidate_tag(form);
         self.sweep.record_dead();
@@ -186,7 +204,8 @@ impl Engine {
     /// found in the store, and a load that returns later is not stored.
     pub(crate) fn invalidate_prefix(&self, prefix: &str, by: Initiator<'_>) -> u64 {
         let prefix = &*stored::of(whole_segments(prefix));
-        // The search removes one entry after the other.
+        // The search removes one entry after the other. A load that begins meanwhile must not store what it
+        // makes of an entry that is still there.
         let _atomic =
             AtomicInvalidation::of(&self.invalidating, &[CacheInvalidation::Prefix(prefix.to_owned())]);
         let _writing = self.writing(Written::Prefix(prefix));
@@ -197,21 +216,25 @@ impl Engine {
         removed
     }
 
+    /// Invalidates a prefix in one version of its function. Returns the number of removed entries.
     fn invalidate_one_prefix(&self, prefix: &str, by: Initiator<'_>) -> u64 {
         let seq = self.validity.next_seq();
         if !prefix.contains(':') {
             self.validity.invalidate_namespace(prefix);
         }
         let covers = |key: &str| covers(prefix, key);
+        // Running loads are stopped before the search, or one could store its value behind it.
         for shard in self.flights.all() {
             shard.lock().record_writes(covers, seq);
         }
         // Dropped after the search, so that no destructor of the user delays the removal of other entries.
         let mut removed = Vec::new();
         self.memory.visit(&mut |key, entry| {
+            // An entry whose source was read after this invalidation began may stay.
             if covers(key.as_str()) && entry.stamp < seq {
                 let owned = key.to_owned();
-                if self.remove_entry(owned.as_ref(), entry) {
+                let is_removed = self.remove_entry(owned.as_ref(), entry);
+                if is_removed {
                     removed.push(Arc::clone(entry));
                 }
             }
@@ -250,10 +273,13 @@ impl Engine {
     /// emitted before.
     pub(in crate::engine) fn remove_expired(&self, key: KeyRef<'_>, entry: &Arc<Entry>) -> bool {
         self.remove_if_same(key, entry, None, || {
-            entry.tell_expiry_once().then_some(Change { kind: CacheEventKind::Expired, by: Initiator::Sweep })
+            let is_first = entry.tell_expiry_once();
+            if is_first { Some(Change { kind: CacheEventKind::Expired, by: Initiator::Sweep }) } else { None }
         })
     }
 
+    /// Removes `entry` if the store still holds it under `key`, and returns whether it did. `change` returns
+    /// the event to emit, if any. It is called under the lock, and only for an entry that subscribers know.
     fn remove_if_same(
         &self,
         key: KeyRef<'_>,
@@ -265,11 +291,11 @@ impl Engine {
             let Some(stored) = self.memory.peek(key) else { return false };
             let same = Arc::ptr_eq(&stored, entry);
             if same {
-                // Not the last reference: that is `stored`.
+                // This drop runs no user code under the lock, because `stored` still holds the entry.
                 drop(self.memory.remove(key, displaced));
-                let change =
-                    if self.validity.is_valid(entry) && !entry.stored.is_failure() { change() } else { None };
-                if let Some(change) = change {
+                if self.is_known_to_subscribers(entry)
+                    && let Some(change) = change()
+                {
                     self.emit_event(change, displaced.wakes(), || {
                         Parts::entry(key.to_cache_key(), &entry.tags)
                     });

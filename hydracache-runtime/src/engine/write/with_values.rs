@@ -32,6 +32,7 @@ pub(crate) fn write_with_values(targets: &[InCache<'_>], values: Vec<WrittenValu
     let key = |value: &WrittenValue| CacheInvalidation::Key(value.intent.key.as_str().to_owned());
     let keys: Vec<_> = values.iter().map(|value| (Arc::clone(&value.engine), key(value))).collect();
     let of_values = keys.iter().map(|(engine, key)| (&**engine, key, Initiator::Caller));
+    // The keys of the values come last, so that a value is stored after all tags were invalidated.
     let all: Vec<_> = targets.iter().copied().chain(of_values).collect();
     let mut values: Vec<_> = values.into_iter().map(|value| Storing::begin(value, targets)).collect();
     let receipt = write_all(WriteKind::SourceChanged, &all, &mut |position, (engine, what, by)| {
@@ -45,16 +46,25 @@ pub(crate) fn write_with_values(targets: &[InCache<'_>], values: Vec<WrittenValu
         }
         Ok(())
     });
-    values.into_iter().for_each(Storing::share);
+    for value in values {
+        value.share();
+    }
     receipt
 }
 
+/// A value on its way past the invalidations of its own write.
 struct Storing {
     value: WrittenValue,
     /// The tags of the value that the write invalidates.
     own_tags: HashSet<String>,
-    /// Their shards, each with the number of its invalidations if nobody else makes one.
-    expected: Vec<(usize, u64)>,
+    /// The shards of those tags.
+    expected: Vec<Expected>,
+}
+
+/// How many invalidations a shard of tags has had, if no other write has made one since this one began.
+struct Expected {
+    shard: usize,
+    invalidations: u64,
 }
 
 /// The names that an invalidation ends, once for each time.
@@ -64,39 +74,57 @@ fn tags_of(what: &CacheInvalidation) -> Vec<String> {
 }
 
 impl Storing {
+    /// Checks a value before the write invalidates anything, and notes the counts of the shards of its tags.
     fn begin(mut value: WrittenValue, targets: &[InCache<'_>]) -> Self {
         let WrittenValue { engine, entry, in_tier, .. } = &mut value;
-        let here: Vec<_> =
-            targets.iter().filter(|target| target.0.id() == engine.id()).map(|target| target.1).collect();
-        // First, so that a concurrent write is noticed either by the tier or by the checks here.
+        let in_this_cache = targets.iter().filter(|(cache, ..)| cache.id() == engine.id());
+        let here: Vec<_> = in_this_cache.map(|&(_, what, _)| what).collect();
+        // The tier is told first, so that either the tier or the checks here notice a concurrent write.
         if let Some(permit) = in_tier.as_mut().and_then(|write| write.target.as_mut()) {
             permit.join_write(&here);
         }
         let ended: HashSet<_> = here.into_iter().flat_map(tags_of).collect();
         let names = entry.iter().flat_map(|entry| entry.tags.names());
         let own_tags: HashSet<_> = names.filter(|tag| ended.contains(*tag)).map(str::to_owned).collect();
-        let (tags, mut expected) = (&engine.validity.tags, Vec::<(usize, u64)>::new());
+        let tags = &engine.validity.tags;
+        let mut expected = Vec::<Expected>::new();
         for shard in own_tags.iter().map(|tag| tags.shard_of(tag)) {
-            if expected.iter().all(|known| known.0 != shard) {
-                expected.push((shard, tags.invalidations_in(shard)));
+            if expected.iter().all(|known| known.shard != shard) {
+                expected.push(Expected { shard, invalidations: tags.invalidations_in(shard) });
             }
         }
-        entry.take_if(|entry| !engine.validity.hold_since(&entry.tags, entry.stamp));
+        // The counts are read before the check. So the check finds an earlier invalidation of another write,
+        // and the counts show a later one.
+        let is_outdated =
+            entry.as_ref().is_some_and(|entry| !engine.validity.hold_since(&entry.tags, entry.stamp));
+        if is_outdated {
+            *entry = None;
+        }
         Self { value, own_tags, expected }
     }
 
+    /// Adds an invalidation that this write has just applied to the expected counts.
     fn count_own(&mut self, what: &CacheInvalidation) {
         for shard in tags_of(what).iter().map(|tag| self.value.engine.validity.tags.shard_of(tag)) {
-            self.expected.iter_mut().filter(|known| known.0 == shard).for_each(|known| known.1 += 1);
+            for known in &mut self.expected {
+                if known.shard == shard {
+                    known.invalidations += 1;
+                }
+            }
         }
     }
 
-    /// Leaves the entry invalid if another write may have reached it.
+    /// Gives the entry a stamp from after the invalidations of its own write. Leaves it invalid if another
+    /// write may have reached it.
     fn spare(&mut self) {
         let WrittenValue { engine, entry: Some(entry), .. } = &mut self.value else { return };
-        let (validity, stamp) = (&engine.validity, engine.validity.seq());
-        let is_alone =
-            self.expected.iter().all(|(shard, count)| validity.tags.invalidations_in(*shard) == *count);
+        let validity = &engine.validity;
+        // The stamp is read before the checks, so that an invalidation which they miss has a higher number.
+        let stamp = validity.seq();
+        let is_alone = self
+            .expected
+            .iter()
+            .all(|known| validity.tags.invalidations_in(known.shard) == known.invalidations);
         if (is_alone || planted(PlantedBug::ValueSurvivesOtherWrite))
             && validity.others_hold_since(&entry.tags, entry.stamp, &|tag| self.own_tags.contains(tag))
             && !engine.zones.may_have_missed(entry)
@@ -105,12 +133,15 @@ impl Storing {
         }
     }
 
+    /// Closes the intent, which stores the value in memory or removes its key.
     fn store(&mut self) {
         if !self.own_tags.is_empty() {
             self.spare();
         }
         let WrittenValue { engine, intent, entry, in_tier } = &mut self.value;
-        if !engine.close_intent(intent, entry.clone()) {
+        let is_stored = engine.close_intent(intent, entry.clone());
+        if !is_stored {
+            // A value that may be outdated must not reach the second tier either.
             *in_tier = None;
         }
         if let Some(permit) = in_tier.as_mut().and_then(|write| write.target.as_mut()) {
@@ -118,17 +149,13 @@ impl Storing {
         }
     }
 
-    /// Call it after the write was queued for the other processes.
+    /// Stores the value in the second tier, if that takes it. Call it after the write was queued for the
+    /// other processes.
     fn share(self) {
         let WrittenValue { engine, entry, in_tier, .. } = self.value;
         if let Some((entry, RemoteWrite { target: Some(permit), copy_use, .. })) = entry.zip(in_tier) {
-            permit.overwrite(
-                &engine,
-                None,
-                entry,
-                copy_use,
-                engine.remote().and_then(|remote| remote.last_ticket()),
-            );
+            let published = engine.remote().and_then(|remote| remote.last_ticket());
+            permit.overwrite(&engine, None, entry, copy_use, published);
         }
     }
 }

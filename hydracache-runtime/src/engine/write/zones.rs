@@ -7,22 +7,24 @@ use crate::base::sync::{AtomicBool, AtomicU64, Ordering};
 use crate::engine::{Engine, Initiator};
 use crate::entry::Entry;
 use crate::invalidation::CacheInvalidation;
-use crate::key::Key;
 use crate::key::tag::EntryTags;
-use crate::key::without_version;
 use crate::key::zones::{TAG, may_have_marks, without_zones};
+use crate::key::{Key, without_version};
 
-/// Invalidating a tag makes all entries check their tags again. A cache that has only seen UTC is spared
-/// that.
+/// Whether a cache has keys with time zones.
+///
+/// A write reaches the other zones of its key through a tag, and invalidating a tag makes all entries check
+/// their tags again. A cache that has only seen UTC is spared that.
 #[derive(Debug, Default)]
 pub(in crate::engine) struct Zones {
     are_in_use: AtomicBool,
-    /// Writes with a higher sequence number have seen that they are in use. 0 before.
+    /// Writes with a higher sequence number have seen `are_in_use`. 0 while zones are not in use.
     since: AtomicU64,
 }
 
 impl Zones {
-    /// Whether a write that invalidated no tag may have come after the read of this entry, as with a fill.
+    /// Whether an entry with a zone was read before zones came into use, as the value of a fill can be. A
+    /// write in between has not invalidated its tag, so the entry must not be stored.
     #[inline]
     pub(in crate::engine) fn may_have_missed(&self, entry: &Entry) -> bool {
         !planted(PlantedBug::ZonedFillMissesWrite)
@@ -38,22 +40,26 @@ impl Engine {
     pub(crate) fn add_zone_tag(&self, key: Key<'_>, tags: &mut EntryTags) {
         if key.without_marks().is_some() {
             self.use_zones();
-            // The limit on tags has room for it.
+            // This cannot fail: the limit on tags leaves room for this one.
             let _ = tags.add(&[tag_of_instants(key.as_str()).into()]);
         }
     }
 
+    /// Makes all later writes of keys invalidate the tags of their instants.
     fn use_zones(&self) {
         let Zones { are_in_use, since } = &self.zones;
         if since.load(Ordering::Acquire) == 0 {
             are_in_use.store(true, Ordering::Relaxed);
-            // Both sides take a number. So a write either has a lower one, or sees the flag.
-            let _ =
-                since.compare_exchange(0, self.validity.next_seq() - 1, Ordering::AcqRel, Ordering::Acquire);
+            // This thread sets the flag and then takes a number. A write takes a number and then reads the
+            // flag. So a write either has a lower number, or sees the flag.
+            let before = self.validity.next_seq() - 1;
+            let _ = since.compare_exchange(0, before, Ordering::AcqRel, Ordering::Acquire);
         }
     }
 
     fn uses_zones(&self) -> bool {
+        // The number is not needed. Taking it orders this write with `use_zones`, so the flag can be
+        // `Relaxed`.
         self.validity.next_seq();
         self.zones.are_in_use.load(Ordering::Relaxed)
     }
@@ -71,18 +77,21 @@ impl Engine {
         }
     }
 
-    /// Call it before a `refresh`, whose load replaces the entry of only one zone or type.
+    /// Invalidates a key in its other zones and types. Call it before a `refresh`, whose load replaces the
+    /// entry of only one of them.
     #[cold]
     pub(crate) fn end_other_variants(&self, key: &str) {
-        if without_zones(key).len() < key.len() {
-            // Also in a second tier, from which the old values would return.
+        let has_marks = without_zones(key).len() < key.len();
+        if has_marks {
+            // The invalidation is published, or the old values would return from a second tier.
             self.invalidate_and_publish(&CacheInvalidation::Key(key.to_owned()), Initiator::Caller).fire();
         } else {
             self.remove_other_zones(key.into(), Initiator::Caller);
         }
     }
 
-    /// The same for a key with `IgnoreCase`, whose case variants share this tag.
+    /// As [`end_other_variants`](Self::end_other_variants), for a key with `IgnoreCase`, whose case variants
+    /// share this tag.
     #[cold]
     pub(crate) fn end_case_variants(&self, tag: Option<&str>) {
         if let Some(tag) = tag {
