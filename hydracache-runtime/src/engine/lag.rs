@@ -57,11 +57,16 @@ pub fn choose_source<T>(primary: T, replica: T) -> T {
         warn_without_lag(Location::caller());
         return primary;
     };
-    if choice.takes_replica(frame::with_writes(|_| ()).is_some()) { replica } else { primary }
+    // A write may be reading its own result back, which the replica cannot have yet.
+    let is_in_write = frame::with_writes(|_| ()).is_some();
+    if choice.takes_replica(is_in_write) { replica } else { primary }
 }
 
+/// Reports a [`choose_source`] inside a load that has no lag. Outside a load, the call is no mistake.
 fn warn_without_lag(place: &'static Location<'static>) {
-    if let Some(load) = frame::parent().filter(|load| load.settings.lag == 0) {
+    if let Some(load) = frame::parent()
+        && load.settings.lag == 0
+    {
         report!(
             load.engine.profile(load.counters.as_ref()).problems,
             ProblemKind::SourceWithoutLag,
@@ -82,43 +87,62 @@ pub(crate) struct LagWindow {
 impl LagWindow {
     /// The end of a value that may lack these changes. `None` if the source had them all when the load began.
     fn end(&self, changes: impl Iterator<Item = Changed>) -> Option<Tick> {
-        let after_lag = |change: Tick| Some(change.plus(self.lag)).filter(|end| *end > self.began);
-        let end_of = |Changed { latest, previous }| match previous.and_then(after_lag) {
-            Some(end) => Some(end.min(self.began.plus(self.lag.div_ceil(PARTS_OF_LAG)))),
-            None => after_lag(latest),
-        };
-        changes.filter_map(end_of).min()
+        changes.filter_map(|changed| self.end_by_name(changed)).min()
     }
 
-    /// The same for markers. One that was changed may have been changed just before too. One that was created
-    /// may replace one that was changed and then evicted.
+    /// As [`end`](Self::end), for the changes of one name.
+    fn end_by_name(&self, changed: Changed) -> Option<Tick> {
+        if let Some(previous) = changed.previous
+            && let Some(end) = self.shown_at(previous)
+        {
+            // Both known changes are recent, see `PARTS_OF_LAG`.
+            let short_end = self.began.plus(self.lag.div_ceil(PARTS_OF_LAG));
+            return Some(end.min(short_end));
+        }
+        self.shown_at(changed.latest)
+    }
+
+    /// When the source shows a change at the latest. `None` if it did so when the load began.
+    fn shown_at(&self, change: Tick) -> Option<Tick> {
+        let shown = change.plus(self.lag);
+        if shown > self.began { Some(shown) } else { None }
+    }
+
+    /// As [`end`](Self::end), for the markers of the second tier.
     pub(crate) fn end_by_markers(&self, markers: impl Iterator<Item = Marker>) -> Option<Tick> {
-        let changed = |marker: Marker| {
-            let latest = self.time_of(marker)?;
-            Some(Changed { latest, previous: marker.is_change().then_some(latest) })
-        };
-        self.end(markers.filter_map(changed))
+        self.end(markers.filter_map(|marker| self.changes_by(marker)))
     }
 
-    /// `None` if the marker is too old to matter. It may be older than the clock.
+    /// The changes that a marker may stand for. Even a marker that was only created counts as one change,
+    /// because it may replace one that was changed and then evicted.
+    fn changes_by(&self, marker: Marker) -> Option<Changed> {
+        let latest = self.time_of(marker)?;
+        // A marker tells only its last change. There may have been another one just before.
+        let previous = if marker.is_change() { Some(latest) } else { None };
+        Some(Changed { latest, previous })
+    }
+
+    /// When a marker was made, by the clock of the cache. `None` if it does not tell, or is too old to
+    /// matter.
     fn time_of(&self, marker: Marker) -> Option<Tick> {
         let age = nanos(marker.age()?);
         let now = Tick::of(&*self.clock);
-        (now.plus(self.lag).minus(age) > self.began).then(|| now.minus(age))
+        // The lag is added first, because the marker may be older than the start of the clock.
+        let shown = now.plus(self.lag).minus(age);
+        if shown > self.began { Some(now.minus(age)) } else { None }
     }
 }
 
 impl Claim {
-    /// Prepares [`choose_source`] for a load with a lag. Call it after the load has begun. Its source may
-    /// also have changed at `changed`.
+    /// Prepares [`choose_source`] for a load with a lag. Call it after the load has taken its read stamp:
+    /// then the load either sees the time of a change here, or is discarded by that change.
+    ///
+    /// `changed` is a further time at which the source may have changed. `awaits_markers` says that
+    /// [`record_markers`](Self::record_markers) will tell what the second tier knows.
     #[cold]
     pub(crate) fn prepare_choice(&self, tags: &EntryTags, changed: Option<Tick>, awaits_markers: bool) {
-        let latest = self
-            .engine
-            .changes_of(self.key.as_str(), tags, awaits_markers)
-            .map(|one| one.latest)
-            .max()
-            .max(changed);
+        let changes = self.engine.changes_of(self.key.as_str(), tags, awaits_markers);
+        let latest = changes.map(|one| one.latest).max().max(changed);
         let unsettled_until = latest.map_or(Tick::ALWAYS, |latest| latest.plus(self.settings.lag));
         let start = self.engine.version_table().recent_changes().start();
         let of_start = start.map_or(Tick::ALWAYS, |start| start.latest.plus(self.settings.lag));
@@ -136,37 +160,42 @@ impl Claim {
         self.rare()?.choice.get()
     }
 
-    /// Records the markers before the load. Only a change chooses the primary, or each new key would.
+    /// Tells [`choose_source`] the markers before the load. Only a marker that an invalidation has made
+    /// counts. If created ones counted too, each new key would be read from the primary.
     pub(crate) fn record_markers(&self, seen: Option<&SeenMarkers>) {
-        if let Some(((choice, window), seen)) = self.choice().zip(self.lag_window()).zip(seen) {
-            let latest =
-                seen.markers().filter(Marker::is_change).filter_map(|marker| window.time_of(marker)).max();
-            choice.record_markers(latest.map_or(Tick::ALWAYS, |latest| latest.plus(window.lag)));
-        }
+        let Some(choice) = self.choice() else { return };
+        let Some(window) = self.lag_window() else { return };
+        let Some(seen) = seen else { return };
+        let latest =
+            seen.markers().filter(Marker::is_change).filter_map(|marker| window.time_of(marker)).max();
+        choice.record_markers(latest.map_or(Tick::ALWAYS, |latest| latest.plus(window.lag)));
     }
 
     /// `None` if the load has no lag, or has read only the primary.
     pub(crate) fn lag_window(&self) -> Option<LagWindow> {
-        self.choice().filter(|choice| !choice.took_only_primary())?;
+        if self.choice()?.took_only_primary() {
+            return None;
+        }
         Some(self.engine.lag_window(self.settings.lag, self.read_stamp.at))
     }
 
     /// The end of the outcome of the load, if it is provisional. `seen` are the markers before the load.
     pub(crate) fn provisional_until(&self, spec: &EntrySpec, seen: Option<&SeenMarkers>) -> Option<Tick> {
-        let (choice, window) = self.choice().zip(self.lag_window())?;
-        let of_own = match seen {
+        let choice = self.choice()?;
+        let window = self.lag_window()?;
+        let by_own_markers = match seen {
             Some(seen) => window.end_by_markers(seen.markers()),
-            None => self.engine.uses_second_tier().then(|| window.began.plus(window.lag)),
+            // Without its markers, another process may have changed the key just before the load.
+            None if self.engine.uses_second_tier() => Some(window.began.plus(window.lag)),
+            None => None,
         };
+        let by_changes = self.engine.end_by_changes(self.key.as_str(), spec, window.began, seen.is_some());
+        let unsettled_until = choice.unsettled_until();
+        let by_choice = if unsettled_until > window.began { Some(unsettled_until) } else { None };
         let inner =
             spec.dependencies.iter().flat_map(|all| all.all_copies()).filter_map(|near| near.markers.get());
-        let ends = [
-            self.engine.end_by_changes(self.key.as_str(), spec, window.began, seen.is_some()),
-            Some(choice.unsettled_until()).filter(|end| *end > window.began),
-            of_own,
-            window.end_by_markers(inner.flat_map(SeenMarkers::markers)),
-        ];
-        ends.into_iter().flatten().min()
+        let by_inner_markers = window.end_by_markers(inner.flat_map(SeenMarkers::markers));
+        [by_changes, by_choice, by_own_markers, by_inner_markers].into_iter().flatten().min()
     }
 }
 
@@ -177,10 +206,15 @@ impl Engine {
         self.end_by_changes(key, spec, began, false)
     }
 
-    /// `has_markers`: the caller also asks the markers of the second tier, which know the time before this
-    /// process.
+    /// The end of a value by the recorded changes of its key, its tags and its dependencies.
+    ///
+    /// `has_markers` says that the caller also asks the markers of the second tier, which know the time
+    /// before this process.
     fn end_by_changes(&self, key: &str, spec: &EntrySpec, began: Tick, has_markers: bool) -> Option<Tick> {
-        let window = (spec.settings.lag != 0).then(|| self.lag_window(spec.settings.lag, began))?;
+        if spec.settings.lag == 0 {
+            return None;
+        }
+        let window = self.lag_window(spec.settings.lag, began);
         let inner = spec.dependencies.iter().flat_map(|all| all.changes(has_markers));
         window.end(self.changes_of(key, &spec.tags, has_markers).chain(inner))
     }
@@ -189,6 +223,8 @@ impl Engine {
         LagWindow { clock: Arc::clone(&self.config.clock), began, lag }
     }
 
+    /// When a key and its tags may have changed. Without markers, the start of the recording counts as a
+    /// change, because nothing is known of the time before it.
     fn changes_of(&self, key: &str, tags: &EntryTags, has_markers: bool) -> impl Iterator<Item = Changed> {
         let changes = self.version_table().recent_changes();
         let of_tags = tags.names().flat_map(|tag| changes.of(Kind::Tag, tag));

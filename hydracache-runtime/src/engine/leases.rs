@@ -20,8 +20,10 @@ pub(crate) struct Arrival {
 }
 
 impl Engine {
-    /// Whether a read may use what the cache knows. Ask it after the read has begun and before it looks for
-    /// anything.
+    /// Whether a read may use what the cache knows.
+    ///
+    /// Ask after the read has begun and before it looks for anything. A lease proves only that the
+    /// invalidations before it have arrived, so it says nothing about an entry that was found earlier.
     #[inline]
     pub(crate) fn may_answer(&self) -> bool {
         !self.has_leases() || self.are_leases_valid()
@@ -32,6 +34,7 @@ impl Engine {
         self.has_leases.load(Ordering::Relaxed)
     }
 
+    /// Not inlined, so that a hit in a cache without leases contains only the test of the flag.
     #[inline(never)]
     fn are_leases_valid(&self) -> bool {
         self.reader_leases.are_valid() && self.config.lease.as_ref().is_none_or(|lease| lease.is_valid())
@@ -47,7 +50,7 @@ impl Engine {
     ///
     /// Without a lease, the cache may have missed invalidations. So their number proves nothing about the
     /// loads of others, and the call must load by itself. The number is read after the lease was checked,
-    /// when all of them are counted.
+    /// because only then does it count all invalidations of other processes.
     #[inline]
     pub(crate) fn arrive(&self) -> Arrival {
         if planted(PlantedBug::ArrivalBeforeLease) {

@@ -52,7 +52,9 @@ pub(crate) fn queue<F: Future>(part: F, is_queued: impl Fn() -> bool) -> impl Fu
     poll_fn(move |context| {
         let polled_part = part.as_mut().poll(context);
         if let Some(claim) = parent() {
-            claim.is_queued.store(polled_part.is_pending() && is_queued(), Ordering::SeqCst);
+            // The flag is written after each poll, so it is cleared as soon as the part has stopped queuing.
+            let still_queues = polled_part.is_pending() && is_queued();
+            claim.is_queued.store(still_queues, Ordering::SeqCst);
         }
         polled_part
     })

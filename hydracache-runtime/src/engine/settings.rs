@@ -37,7 +37,7 @@ pub(crate) struct CacheConfig {
     /// The cache does not belong to the runtime of the process.
     pub(crate) is_standalone: bool,
     pub(crate) clock: Arc<dyn Clock>,
-    /// The same, unless the user has set one. Hits read it without a virtual call.
+    /// A copy of `clock`, unless the user has set a clock. Hits read the copy without a virtual call.
     pub(crate) system_clock: Option<SystemClock>,
     /// `None` unless the user has set one.
     pub(crate) codec: Option<Arc<dyn CacheCodec>>,
@@ -48,7 +48,8 @@ pub(crate) struct CacheConfig {
     /// A failed call may return a stale value that the second tier cannot confirm.
     pub(crate) serves_unverified_stale: bool,
     pub(crate) context_hooks: Vec<ContextHook>,
-    /// Others hold it weakly, because what it is going to start holds them.
+    /// Holds back the threads of the cache. Other parts refer to it weakly, because the work that it is going
+    /// to start holds those parts.
     pub(crate) standby: Arc<Standby>,
 }
 
@@ -58,12 +59,14 @@ impl Engine {
         &self.config
     }
 
+    /// The codec of the user, or else the default one.
     #[inline]
     pub(crate) fn codec(&self) -> &dyn CacheCodec {
         codec_or_default(self.own_codec())
     }
 
-    /// Reads do not name the default codec, so the linker drops it from a program that has no bytes.
+    /// The codec that the user has set, if any. Reads call this and not [`codec`](Self::codec), so the linker
+    /// drops the default codec from a program that stores no bytes.
     #[inline]
     pub(crate) fn own_codec(&self) -> Option<&dyn CacheCodec> {
         self.config.codec.as_deref()

@@ -5,7 +5,7 @@
 //! | `observation.rs` | what the core tells those who watch it: event subscribers, the profiles of functions, and an `Observer` |
 //! | `problems.rs` | counts, logs and remembers the problems that calls run into |
 //! | `inspection.rs` | what observers read: entries, their sizes, and running loads |
-//! | `stats.rs` | counters, diagnostics and event subscriptions of a cache |
+//! | `stats.rs` | the counters and diagnostics of a cache |
 
 pub(super) mod inspection;
 pub(super) mod observation;

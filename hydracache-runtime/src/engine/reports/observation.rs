@@ -9,12 +9,11 @@ use crate::event::{
     CacheEventKind, CacheEventOrigin, CacheEvents, Counters, EventListener, Filter, ListenerHandle,
     MissReason, Profile, Watched,
 };
-use crate::key::Key;
-use crate::key::{KeyRef, StoreKey};
+use crate::key::{Key, KeyRef, StoreKey};
 
 /// Keeps records of a cache for its operators. `observe/` implements it.
 pub(crate) trait Observer: Any + Send + Sync {
-    /// It may be called under the lock of a key, so it must not run code of the user or write to the cache.
+    /// This may be called under the lock of a key, so it must not run code of the user or write to the cache.
     fn record(&self, engine: &Engine, fact: &Fact<'_>);
 }
 
@@ -81,7 +80,7 @@ impl Engine {
         self.id
     }
 
-    /// Only the first call creates it. It stays.
+    /// The observer of the cache. Only the first call creates one, which is never replaced.
     pub(crate) fn observe_with(&self, observer: impl FnOnce() -> Box<dyn Observer>) -> &dyn Observer {
         &**self.observer.get_or_init(observer)
     }
@@ -100,17 +99,23 @@ impl Engine {
 
     /// The profile of a function, or that of this cache for keys without a function.
     pub(crate) fn profile<'a>(&'a self, function: Option<&'a Arc<Counters>>) -> &'a Profile {
-        function.map_or(&self.tally.direct, |function| function).recorded_profile()
+        let counters: &Counters = match function {
+            Some(function) => function,
+            None => &self.tally.direct,
+        };
+        counters.recorded_profile()
     }
 
     /// Calls `listener` for the events that pass `filter`.
     pub(crate) fn listen(&self, filter: Filter, listener: impl EventListener) -> ListenerHandle {
+        // In standby the threads of the cache do not run, so no change of another process would be heard.
         self.config.standby.end();
         self.events.listen(filter, listener)
     }
 
     /// Subscribes to the events that pass `filter`.
     pub(crate) fn subscribe(&self, filter: Filter) -> CacheEvents {
+        // In standby the threads of the cache do not run, so no change of another process would be heard.
         self.config.standby.end();
         self.events.subscribe(filter)
     }
@@ -118,7 +123,7 @@ impl Engine {
     /// Reports a read to those who watch: event subscribers, and the sample of accesses. Do not call it under
     /// a lock.
     ///
-    /// If nobody watches, this is a single load.
+    /// If nobody watches, this costs a single atomic load.
     #[inline]
     pub(crate) fn report_read(&self, kind: CacheEventKind, key: KeyRef<'_>, entry: Option<&Entry>) {
         let watched = self.events.watched();
@@ -135,7 +140,7 @@ impl Engine {
         key: KeyRef<'_>,
         entry: Option<&Entry>,
     ) {
-        // The sample is about the capacity of the common store.
+        // The sample is about the capacity of the common store, so functions with their own size stay out.
         if watched.samples(key.hash()) && self.memory.partitions.of(key.as_key()).is_none() {
             self.tell(&Fact::Access { key, entry });
         }
@@ -147,7 +152,8 @@ impl Engine {
         self.events.sample_below(threshold);
     }
 
-    /// Records that a loader has read a key, in any cache.
+    /// Records that the loader of `function` has read a key, in any cache. Only the first segment is kept,
+    /// which names the function of that key.
     pub(in crate::engine) fn record_read(&self, function: Option<&Arc<Counters>>, key: &str) {
         self.profile(function).record_read(key.split(':').next().unwrap_or_default());
     }
@@ -171,7 +177,7 @@ impl Engine {
         }
     }
 
-    /// Call it after an invalidation.
+    /// Tells the audits and the observer of an invalidation. Call it after the cache was changed.
     pub(in crate::engine) fn record_invalidation(
         &self,
         scope: Scope,

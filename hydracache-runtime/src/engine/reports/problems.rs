@@ -29,7 +29,8 @@ impl Engine {
         if let Some(count) = Count::of_problem(kind) {
             self.count(function, count);
         }
-        if let Some(problem) = self.profile(function).problems.add(kind, namespace, why) {
+        let first_case = self.profile(function).problems.add(kind, namespace, why);
+        if let Some(problem) = first_case {
             tracing::warn!(
                 target: LOG_TARGET,
                 function = crate::base::error::unescaped(namespace),

@@ -1,4 +1,4 @@
-//! Counters, diagnostics and event subscriptions of a cache.
+//! The counters and diagnostics of a cache.
 
 use std::hash::BuildHasher;
 
@@ -65,6 +65,7 @@ impl Engine {
             None => self.tally.direct.increment(count),
             Some(function) => {
                 function.increment(count);
+                // `stats` sums only the counters that are registered with the cache. Others count here too.
                 if !function.is_part_of_a_cache() {
                     self.tally.other_functions.increment(count);
                 }
@@ -101,15 +102,19 @@ impl Engine {
         let mut functions = self.tally.functions.lock();
         if let Some(at) = functions.iter().position(|known| Arc::ptr_eq(known, counters)) {
             functions.swap_remove(at);
+            // The counts move under the lock, so that `stats` sees them exactly once.
             self.tally.other_functions.add(counters);
         }
     }
 
+    /// Sums the counters of the direct calls, the functions and the queries of this cache.
     pub(crate) fn stats(&self) -> CacheStats {
+        // Some stores delay evictions until they are asked for them. Those must be counted first.
         let mut displaced = Displaced::default();
         self.memory.common().collect(&mut displaced);
         self.release(displaced);
         let mut stats = CacheStats::default();
+        // The lock also covers `other_functions`, to which `forget_function` moves counts.
         let functions = self.tally.functions.lock();
         self.tally.direct.add_to(&mut stats);
         self.tally.other_functions.add_to(&mut stats);
@@ -125,8 +130,8 @@ impl Engine {
     }
 
     pub(crate) fn diagnostics(&self) -> CacheDiagnostics {
-        // First, because it makes the store finish delayed evictions. The numbers below then describe the
-        // same moment.
+        // The result is not needed. The call makes the store finish delayed evictions, so that the numbers
+        // below describe the same moment.
         self.stats();
         let mut census = Census::default();
         self.visit(|_, entry, state| census.add(entry, state));
