@@ -3,8 +3,9 @@
 use smallvec::SmallVec;
 
 use super::names::{Kind, Name};
-use super::of_cache::{Dependency, MAX_DEPENDENCIES, MAX_REPLACED, OfCache};
+use super::of_cache::{MAX_DEPENDENCIES, MAX_REPLACED, OfCache};
 use super::recent_changes::Changed;
+use super::single::Dependency;
 use super::version_table::KeyVersionTable;
 use crate::base::fault_injection::{PlantedBug, planted};
 use crate::base::sync::Arc;
@@ -23,15 +24,17 @@ const MAX_CACHES: usize = 64;
 /// Estimated memory of a version besides its name, with its place in a table and a reference to it, in bytes.
 const VERSION_BYTES: usize = 112;
 
+/// All that an entry was made of. The cache of the entry itself is called its *home*.
 #[derive(Debug)]
 pub(crate) struct Dependencies {
     /// The first is the cache of the entry. All times are of its clock.
     pub(super) caches: SmallVec<[OfCache; 1]>,
     /// When the first value expires that was read.
     first_end: Tick,
-    /// Set if a stale value was read. An inherited end is not before it.
+    /// Set if a stale value was read. An inherited end is this time instead of `first_end`, which has passed.
     least_end: Option<Tick>,
-    /// Set if that value was expired manually, which must not be undone by a stated time to live.
+    /// Set if a stale value was read that had been expired manually. This end applies even to an entry with
+    /// its own time to live, which must not undo that expiry.
     stale_end: Tick,
     /// Something that was read may change unnoticed, so the entry is never valid.
     pub(crate) is_incomplete: bool,
@@ -61,6 +64,7 @@ impl Dependencies {
         self.caches[1..].iter().map(|other| &*other.version_table)
     }
 
+    /// The dependencies in the cache of `version_table`. The first call for a cache adds an empty set.
     #[inline]
     pub(crate) fn of_cache(&mut self, version_table: &Arc<KeyVersionTable>) -> &mut OfCache {
         match self.caches.iter().position(|known| Arc::ptr_eq(&known.version_table, version_table)) {
@@ -71,6 +75,8 @@ impl Dependencies {
 
     #[cold]
     fn add_cache(&mut self, version_table: &Arc<KeyVersionTable>) -> &mut OfCache {
+        // At the limit, the new cache takes the place of the last one. Changes of that one would go
+        // unnoticed, so the entry is never valid.
         self.is_incomplete |= self.caches.len() == MAX_CACHES;
         self.caches.truncate(MAX_CACHES - 1);
         self.caches.push(OfCache::new(version_table));
@@ -86,7 +92,7 @@ impl Dependencies {
         self.is_incomplete |= inner.is_incomplete;
     }
 
-    /// Reduces them to the share of one of several entries.
+    /// Reduces the dependencies of a bulk load to the share of one of its `entries`.
     pub(crate) fn divide_limit(&mut self, entries: usize) {
         for cache in &mut self.caches {
             cache.reduce_to(MAX_DEPENDENCIES / entries);
@@ -94,13 +100,14 @@ impl Dependencies {
         }
     }
 
-    /// Tracks when a value of that cache expires.
+    /// Tracks when a value expires that was read. `end` is by the clock of the cache of `version_table`.
     #[inline]
     pub(crate) fn add_end(&mut self, version_table: &Arc<KeyVersionTable>, end: Tick) {
         self.first_end = self.first_end.min(self.at_home(version_table, end));
     }
 
-    /// Tracks that a stale value was read. Its successor will not invalidate the entry.
+    /// Tracks that a stale value was read. The refresh of that value will not invalidate the entry, so an
+    /// entry that inherits its end is fresh only for a short time.
     pub(crate) fn add_stale(&mut self, is_manually_expired: bool) {
         let end = self.home().version_table.now().plus(AFTER_STALE);
         self.least_end = Some(end);
@@ -109,6 +116,8 @@ impl Dependencies {
         }
     }
 
+    /// Converts a future time from the clock of another cache to that of the home. Each clock has its own
+    /// start, so only the remaining time can be carried over.
     #[inline]
     fn at_home(&self, version_table: &Arc<KeyVersionTable>, time: Tick) -> Tick {
         let home = &self.home().version_table;
@@ -119,7 +128,8 @@ impl Dependencies {
         }
     }
 
-    /// When the entry expires at the latest.
+    /// When the entry expires at the latest. `inherits_ttl` says that it expires with the values that it has
+    /// read.
     pub(crate) fn end(&self, inherits_ttl: bool) -> Tick {
         if inherits_ttl {
             self.least_end.unwrap_or(self.first_end).min(self.stale_end)
@@ -136,19 +146,28 @@ impl Dependencies {
     /// When something that was read may have changed. `has_markers`: the caller also asks the markers of the
     /// second tier.
     pub(crate) fn changes(&self, has_markers: bool) -> impl Iterator<Item = Changed> {
-        self.caches.iter().flat_map(move |cache| {
-            let (home, table) = (&self.home().version_table, &cache.version_table);
-            let (changes, there, here) = (table.recent_changes(), table.now(), home.now());
-            let at_home = move |time: Tick| {
-                if Arc::ptr_eq(home, table) { time } else { here.minus(there.nanos_since(time)) }
-            };
-            let all = cache.all().flat_map(move |one| changes.of(one.kind, one.version.text()));
-            let is_known = |near: &Arc<Near>| near.markers.get().is_some_and(|seen| !seen.all().is_empty());
-            let is_told = has_markers && Arc::ptr_eq(home, table) && cache.copies().all(is_known);
-            let needs_start = !is_told && cache.all().next().is_some();
-            let all = all.chain(if needs_start { changes.start() } else { None });
-            all.map(move |one| Changed { latest: at_home(one.latest), previous: one.previous.map(at_home) })
-        })
+        self.caches.iter().flat_map(move |cache| self.changes_in(cache, has_markers))
+    }
+
+    /// The [`changes`](Self::changes) in one of the caches, by the clock of the home.
+    fn changes_in<'a>(&'a self, cache: &'a OfCache, has_markers: bool) -> impl Iterator<Item = Changed> {
+        let home = &self.home().version_table;
+        let table = &cache.version_table;
+        let is_home = Arc::ptr_eq(home, table);
+        let changes = table.recent_changes();
+        let now_there = table.now();
+        let now_here = home.now();
+        // Each clock has its own start, so only the age of a change can be carried over.
+        let at_home =
+            move |time: Tick| if is_home { time } else { now_here.minus(now_there.nanos_since(time)) };
+        let recorded = cache.all().flat_map(move |one| changes.of(one.kind, one.version.text()));
+        // Anything may have changed just before the recording began. Only the markers of the own second tier
+        // can rule that out, and only if each copy that was read has them.
+        let knows_markers = |near: &Arc<Near>| near.markers.get().is_some_and(|seen| !seen.all().is_empty());
+        let markers_tell = has_markers && is_home && cache.copies().all(knows_markers);
+        let needs_start = !markers_tell && cache.all().next().is_some();
+        let all = recorded.chain(if needs_start { changes.start() } else { None });
+        all.map(move |one| Changed { latest: at_home(one.latest), previous: one.previous.map(at_home) })
     }
 
     /// The copies of all caches that were read.
@@ -158,6 +177,7 @@ impl Dependencies {
 
     /// Whether an entry is valid and fresh with these exactly as long as with `other`.
     pub(crate) fn can_stand_for(&self, other: &Self) -> bool {
+        // The pattern names every field, so that the compiler asks about a new one.
         let facts = |Self { caches, first_end, least_end, stale_end, is_incomplete, is_private }: &Self| {
             (caches.len(), *first_end, *least_end, *stale_end, *is_incomplete, *is_private)
         };
@@ -175,7 +195,7 @@ impl Dependencies {
         self.find(&|one| test(one.kind, one.version.text())).is_some()
     }
 
-    /// Not generic, because the loop over all caches is much code.
+    /// The first dependency that passes a test. Not generic, because the loop over all caches is much code.
     #[inline(never)]
     fn find(&self, test: &dyn Fn(&Dependency) -> bool) -> Option<&Dependency> {
         self.all().find(|one| test(one))
@@ -190,14 +210,17 @@ impl Dependencies {
         !self.is_incomplete && self.all().all(Dependency::holds)
     }
 
-    /// What was invalidated.
+    /// The name of the first dependency that was invalidated, if there is one.
     pub(crate) fn broken(&self) -> Option<Name> {
         self.find(&|one| !one.holds()).map(Dependency::name)
     }
 
-    /// The names, for another process. `None` if they do not say everything.
+    /// The names, for another process. `None` if they do not say everything: a name does not tell its cache.
     pub(crate) fn names(&self) -> Option<Vec<Name>> {
-        (self.caches.len() == 1 && !self.is_incomplete).then(|| self.all().map(Dependency::name).collect())
+        if self.caches.len() != 1 || self.is_incomplete {
+            return None;
+        }
+        Some(self.all().map(Dependency::name).collect())
     }
 
     /// The names for a second tier: the exact ones in place of coarse ones. `Err` says why they are not
@@ -214,7 +237,8 @@ impl Dependencies {
         Ok(self.all().filter(|one| !one.is_wide()).chain(replaced).map(Dependency::name).collect())
     }
 
-    /// The copies that have the markers of those names.
+    /// The copies that have the markers of the [`exact_names`](Self::exact_names): the original ones in place
+    /// of merged ones.
     pub(crate) fn exact_copies(&self) -> impl Iterator<Item = &Arc<Near>> {
         let replaced = self.home().exact.iter().flat_map(|exact| exact.copies.all());
         self.copies().filter(|near| !near.is_merged).chain(replaced)
@@ -238,21 +262,28 @@ impl Dependencies {
     /// Whether the other caches could answer now, and nothing was invalidated. In this order: a lease proves
     /// only that the invalidations before it have arrived.
     pub(crate) fn hold_under_leases(&self) -> bool {
-        let may_answer = |other @ OfCache { version_table, .. }: &OfCache| {
-            version_table
-                .lease
-                .as_ref()
-                .is_none_or(|lease| lease.upgrade().is_some_and(|lease| lease.is_valid()))
-                && version_table.reader_leases.are_valid()
-                && other.copies().map(|near| near.end()).min().is_none_or(|end| version_table.now() < end)
-        };
-        self.caches[1..].iter().all(may_answer) && self.hold()
+        self.caches[1..].iter().all(has_valid_leases) && self.hold()
     }
 
-    /// The memory that they keep alive if nothing else does, in bytes.
+    /// The memory that the dependencies keep alive if nothing else does, in bytes.
     pub(crate) fn bytes(&self) -> u64 {
         let versions: usize = self.all().map(|one| VERSION_BYTES + one.version.text().len()).sum();
         let copies: usize = self.all_copies().map(|near| near.bytes()).sum();
         (size_of::<Self>() + versions + copies) as u64
     }
+}
+
+/// Whether another cache could answer now, and the copies that were read from it may still be used.
+fn has_valid_leases(cache: &OfCache) -> bool {
+    let table = &cache.version_table;
+    let has_cluster_lease = match &table.lease {
+        // A lease that was dropped proves nothing any more.
+        Some(lease) => lease.upgrade().is_some_and(|lease| lease.is_valid()),
+        None => true,
+    };
+    if !has_cluster_lease || !table.reader_leases.are_valid() {
+        return false;
+    }
+    let first_end = cache.copies().map(|near| near.end()).min();
+    first_end.is_none_or(|end| table.now() < end)
 }

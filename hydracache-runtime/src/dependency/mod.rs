@@ -1,4 +1,6 @@
-//! Nested calls: an entry depends on what its loader has read. `engine/nested_calls` connects this to a cache.
+//! What an entry depends on: all that its loader has read through cached calls.
+//!
+//! This layer holds the data, and knows no engine. `engine/nested_calls/` applies it to the calls of a cache.
 //!
 //! A *dependency* is a version with a stamp. It holds until the version is bumped above that stamp. A tag
 //! gets a version when a loader reads one of its entries. A [`KeyVersionTable`] holds those of keys. Each
@@ -18,6 +20,18 @@
 //! 7. **An entry is used only under the leases of what it has read**, those of a second tier or of a cluster.
 //! 8. **A value takes the names of its dependencies along** to the second tier and to other nodes, or stays
 //!    here.
+//!
+//! | file | contains |
+//! |---|---|
+//! | `names.rs` | what an entry can depend on, and what a change of a cache names |
+//! | `version_table.rs` | the versions of keys and prefixes, which a change bumps |
+//! | `single.rs` | one dependency: a version with a stamp |
+//! | `of_cache.rs` | the dependencies of an entry in one cache, and how their number is limited |
+//! | `replaced.rs` | the exact dependencies behind coarse ones, for the second tier |
+//! | `dependencies.rs` | all that an entry was made of, in all caches |
+//! | `reads.rs` | what a running loader has read so far |
+//! | `recursion.rs` | which loads form a recursion, and what they share |
+//! | `recent_changes.rs` | when keys and tags were last changed, for sources that lag |
 
 mod dependencies;
 mod names;
@@ -26,6 +40,7 @@ mod reads;
 mod recent_changes;
 mod recursion;
 mod replaced;
+mod single;
 mod version_table;
 
 pub(crate) use dependencies::Dependencies;

@@ -38,7 +38,7 @@ pub(crate) enum Written<'a> {
     Key(Key<'a>),
     /// A key got a value that is not from an ordinary load.
     Value(Key<'a>),
-    /// The same, by a loader that had found the key absent.
+    /// A key got a value from a loader that had found it absent.
     Rewritten(Key<'a>),
     Prefix(&'a str),
     Tag(&'a str),
@@ -51,7 +51,8 @@ pub(crate) fn name_prefix(text: &str) -> &str {
     &text[..find_byte(text, b':').unwrap_or(0)]
 }
 
-/// Whether the [`name_prefix`] of `text` is `prefix`, which is that of some name too.
+/// Whether the [`name_prefix`] of `text` is `prefix`, without a search for the `:` in most cases. `prefix`
+/// must be the result of `name_prefix` for some name.
 #[inline]
 pub(crate) fn has_prefix(text: &str, prefix: &str) -> bool {
     if prefix.is_empty() {

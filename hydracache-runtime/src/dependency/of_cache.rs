@@ -6,8 +6,9 @@
 
 use std::cmp::Reverse;
 
-use super::names::{Kind, Name, has_prefix, name_prefix};
+use super::names::{Kind, has_prefix};
 use super::replaced::Replaced;
+use super::single::Dependency;
 use super::version_table::KeyVersionTable;
 use crate::base::fault_injection::{PlantedBug, planted};
 use crate::base::sort::sort_by_key;
@@ -27,60 +28,9 @@ const MAX_DEPTH: u8 = 8;
 /// The most new dependencies that are inserted one by one. With more, the whole set is sorted.
 const MAX_INSERTED: usize = 8;
 
-/// The most replaced dependencies that are kept for the second tier. A chain of calls writes their square.
+/// The most replaced dependencies that are kept for the second tier. Each call of a chain writes those of all
+/// calls below it, which is quadratic.
 pub(super) const MAX_REPLACED: usize = 2_048;
-
-#[derive(Debug, Clone)]
-pub(super) struct Dependency {
-    pub(super) kind: Kind,
-    pub(super) version: Arc<TagVersion>,
-    pub(super) stamp: u64,
-}
-
-impl Dependency {
-    /// A dependency that the next change breaks.
-    pub(super) fn from_now(version_table: &KeyVersionTable, kind: Kind, text: &str) -> Self {
-        let version = version_table.version(kind, text);
-        Self { kind, stamp: version.last_invalidated(), version }
-    }
-
-    #[inline]
-    pub(super) fn holds(&self) -> bool {
-        self.version.last_invalidated() <= self.stamp
-    }
-
-    #[inline]
-    fn order(&self) -> (Kind, *const TagVersion) {
-        (self.kind, Arc::as_ptr(&self.version))
-    }
-
-    pub(super) fn name(&self) -> Name {
-        Name { kind: self.kind, text: self.version.text().to_owned() }
-    }
-
-    pub(super) fn is_wide(&self) -> bool {
-        matches!(self.kind, Kind::KeyPrefix | Kind::TagPrefix | Kind::Anything)
-    }
-
-    fn name_prefix(&self) -> Option<(Kind, &str)> {
-        match self.kind {
-            Kind::Key | Kind::RewrittenKey => Some((Kind::KeyPrefix, name_prefix(self.version.text()))),
-            Kind::Tag => Some((Kind::TagPrefix, name_prefix(self.version.text()))),
-            _ => None,
-        }
-    }
-
-    /// Whether each change that breaks `self` breaks `wider` too.
-    #[inline]
-    fn is_part_of(&self, wider: &Self) -> bool {
-        match (self.kind, wider.kind) {
-            (Kind::Key | Kind::RewrittenKey, Kind::KeyPrefix) | (Kind::Tag, Kind::TagPrefix) => {
-                has_prefix(self.version.text(), wider.version.text())
-            }
-            (own, wider) => wider == Kind::Anything && own != wider,
-        }
-    }
-}
 
 /// The versions and copies of a loader that had more than [`FEW`] of them.
 #[derive(Debug)]
@@ -90,12 +40,13 @@ struct Shared {
     reduced: PlainMutex<Vec<Dependency>>,
 }
 
+/// The dependencies of an entry in one cache.
 #[derive(Debug)]
 pub(crate) struct OfCache {
     pub(super) version_table: Arc<KeyVersionTable>,
-    /// Without the shared ones.
+    /// The dependencies, without those in `shared`.
     pub(super) versions: Vec<Dependency>,
-    /// How many of them are known to be sorted.
+    /// How many of the first `versions` are known to be sorted.
     sorted: usize,
     /// The leases of the values that were read, if the cache has a second tier.
     copies: Vec<Arc<Near>>,
@@ -114,10 +65,9 @@ pub(super) struct Exact {
 
 impl OfCache {
     pub(super) fn new(version_table: &Arc<KeyVersionTable>) -> Self {
-        let (version_table, versions) = (Arc::clone(version_table), Vec::with_capacity(8));
         Self {
-            version_table,
-            versions,
+            version_table: Arc::clone(version_table),
+            versions: Vec::with_capacity(8),
             sorted: 0,
             copies: Vec::new(),
             shared: Vec::new(),
@@ -126,6 +76,7 @@ impl OfCache {
         }
     }
 
+    /// This set, and the large sets that it shares with other entries.
     fn parts(&self) -> impl Iterator<Item = &Self> {
         std::iter::once(self).chain(self.shared.iter().map(|shared| &shared.exact))
     }
@@ -138,6 +89,7 @@ impl OfCache {
         self.parts().flat_map(|part| &part.copies)
     }
 
+    /// The size that counts against the limit: for each part, the larger number of versions and copies.
     fn len(&self) -> usize {
         self.parts().map(|part| part.versions.len().max(part.copies.len())).sum()
     }
@@ -160,9 +112,13 @@ impl OfCache {
         if inner.depth > 0 && self.versions.len() <= 2 * FEW {
             self.merge(&inner.versions);
         } else {
-            inner.versions.iter().for_each(|one| self.add(one.kind, &one.version, one.stamp));
+            for one in &inner.versions {
+                self.add(one.kind, &one.version, one.stamp);
+            }
         }
-        inner.copies.iter().for_each(|near| self.add_copy(near));
+        for near in &inner.copies {
+            self.add_copy(near);
+        }
         if let Some(theirs) = &inner.exact {
             let own = self.exact.get_or_insert_default();
             own.versions.add_all(&theirs.versions);
@@ -174,17 +130,20 @@ impl OfCache {
                 self.shared.push(Arc::clone(shared));
             }
         }
+        // Each shared set has more than `FEW` elements, so this many of them exceed the limit.
         if self.shared.len() > MAX_DEPENDENCIES / FEW {
             self.reduce_to(FEW);
         }
     }
 
-    /// The calls of a recursion share most versions. If `theirs` is sorted, only new ones are cloned.
+    /// Merges a sorted set into this one, and keeps the lower stamp of a version that both have. The calls of
+    /// a recursion share most versions, and only the new ones are cloned.
     fn merge(&mut self, theirs: &[Dependency]) {
         self.sort();
         let mut all = Vec::with_capacity(self.versions.len().max(theirs.len()) + 2 * MAX_INSERTED);
         let mut at = 0;
         for mut own in self.versions.drain(..) {
+            // Those of `theirs` that sort before `own` are added first.
             while let Some(one) = theirs.get(at) {
                 if Arc::ptr_eq(&one.version, &own.version) {
                     own.stamp = own.stamp.min(one.stamp);
@@ -200,19 +159,21 @@ impl OfCache {
             all.push(own);
         }
         all.extend_from_slice(&theirs[at..]);
-        (self.sorted, self.versions) = (all.len(), all);
+        self.sorted = all.len();
+        self.versions = all;
     }
 
-    /// Sorts the versions, and keeps the lowest stamp of each.
+    /// Sorts the versions and removes duplicates. Keeps the lowest stamp of each, which breaks first.
     fn sort(&mut self) {
-        if self.versions.len().checked_sub(self.sorted).is_none_or(|new| new > MAX_INSERTED) {
+        let unsorted = self.versions.len().checked_sub(self.sorted);
+        if unsorted.is_none_or(|count| count > MAX_INSERTED) {
             self.versions.sort_unstable_by_key(|one| (one.order(), one.stamp));
             self.versions.dedup_by_key(|one| Arc::as_ptr(&one.version));
             self.sorted = self.versions.len();
         }
-        while self.sorted < self.versions.len()
-            && let Some(new) = self.versions.pop()
-        {
+        // A few new versions are inserted one by one into the sorted part.
+        while self.sorted < self.versions.len() {
+            let Some(new) = self.versions.pop() else { break };
             match self.versions[..self.sorted].binary_search_by_key(&new.order(), Dependency::order) {
                 Ok(at) => self.versions[at].stamp = self.versions[at].stamp.min(new.stamp),
                 Err(at) => {
@@ -223,6 +184,7 @@ impl OfCache {
         }
     }
 
+    /// Adds a dependency. If its version is found among the first few, only the lower stamp is kept.
     #[allow(clippy::inline_always, reason = "a hit inside a loader calls it for each of its versions")]
     #[inline(always)]
     pub(crate) fn add(&mut self, kind: Kind, version: &Arc<TagVersion>, stamp: u64) {
@@ -242,6 +204,8 @@ impl OfCache {
         }
     }
 
+    /// Doubles the capacity of a full set. A large set is reduced first, so that a loop over the same keys
+    /// does not let it grow without end.
     #[cold]
     fn make_room(&mut self) {
         if self.versions.len() >= 4 * FEW {
@@ -253,11 +217,14 @@ impl OfCache {
     /// Adds the flush of the cache, which invalidates every entry.
     #[inline]
     pub(crate) fn add_flush(&mut self, stamp: u64) {
+        // Each read adds the flush, which usually is the first version already. This test spares the clone.
         if self.versions.first().is_none_or(|first| first.kind != Kind::Flush || first.stamp > stamp) {
             self.add(Kind::Flush, &Arc::clone(&self.version_table.flush), stamp);
         }
     }
 
+    /// Adds the lease of a copy that was read. Only the latest few are compared with it. Other duplicates are
+    /// removed later.
     pub(crate) fn add_copy(&mut self, near: &Arc<Near>) {
         if !self.copies.iter().rev().take(4).any(|known| Arc::ptr_eq(known, near)) {
             self.copies.push(Arc::clone(near));
@@ -267,18 +234,20 @@ impl OfCache {
         }
     }
 
+    /// The most dependencies that the entry may have. A deep one gets few, see the module.
     fn limit(&self) -> usize {
         if self.depth > MAX_DEPTH { FEW } else { MAX_DEPENDENCIES }
     }
 
-    /// Call it when the loader has returned.
+    /// Brings the set within its limits, and turns a large set into one that readers share. Call it when the
+    /// loader has returned.
     pub(super) fn compact(&mut self) {
         self.reduce_to(self.limit());
         self.limit_exact(MAX_REPLACED);
         if self.versions.len().max(self.copies.len()) > FEW {
             let mut exact = Self::new(&self.version_table);
-            (exact.versions, exact.copies) =
-                (self.versions.drain(..).collect(), std::mem::take(&mut self.copies));
+            exact.versions = self.versions.drain(..).collect();
+            exact.copies = std::mem::take(&mut self.copies);
             self.sorted = 0;
             self.shared.push(Arc::new(Shared { exact, reduced: PlainMutex::default() }));
         }
@@ -293,42 +262,54 @@ impl OfCache {
             return;
         }
         for shared in std::mem::take(&mut self.shared) {
-            let mut reduced = shared.reduced.lock();
-            if reduced.is_empty() || !reduced.iter().all(Dependency::holds) {
-                let mut all =
-                    Self { versions: shared.exact.versions.clone(), ..Self::new(&self.version_table) };
-                all.reduce_to(FEW);
-                reduced.clone_from(&all.versions);
-            }
-            self.versions.extend_from_slice(&reduced);
-            self.keep_exact(shared.exact.versions.iter().cloned());
-            self.copies.extend_from_slice(&shared.exact.copies);
+            self.add_reduced(&shared);
         }
         self.remove_duplicates();
         while self.versions.len() > FEW {
+            // If no group is worth replacing, the entry depends on every change of the cache.
             let (kind, text) = self.largest_prefix().unwrap_or((Kind::Anything, ""));
             self.widen(Dependency::from_now(&self.version_table, kind, text));
         }
         self.sort();
         if self.copies.len() > FEW {
-            let merged = Near::merge(&self.copies);
-            let copies = std::mem::replace(&mut self.copies, merged);
-            if self.version_table.keeps_exact_names() {
-                self.exact
-                    .get_or_insert_default()
-                    .copies
-                    .extend(copies.into_iter().filter(|near| !near.is_merged));
-            }
+            self.merge_copies();
         }
         self.limit_exact(2 * MAX_REPLACED);
     }
 
+    /// Adds the reduced form of a shared set. Its readers compute that form only once, and again after one of
+    /// its versions was bumped.
+    fn add_reduced(&mut self, shared: &Shared) {
+        let mut reduced = shared.reduced.lock();
+        if reduced.is_empty() || !reduced.iter().all(Dependency::holds) {
+            let mut all = Self { versions: shared.exact.versions.clone(), ..Self::new(&self.version_table) };
+            all.reduce_to(FEW);
+            reduced.clone_from(&all.versions);
+        }
+        self.versions.extend_from_slice(&reduced);
+        self.keep_exact(shared.exact.versions.iter().cloned());
+        self.copies.extend_from_slice(&shared.exact.copies);
+    }
+
+    /// Replaces the copies by a few merged ones. A second tier needs the markers of the original ones.
+    fn merge_copies(&mut self) {
+        let merged = Near::merge(&self.copies);
+        let copies = std::mem::replace(&mut self.copies, merged);
+        if self.version_table.keeps_exact_names() {
+            let exact = self.exact.get_or_insert_default();
+            exact.copies.extend(copies.into_iter().filter(|near| !near.is_merged));
+        }
+    }
+
+    /// Remembers dependencies that a wide one has replaced, if the cache has a second tier, which needs them.
     fn keep_exact(&mut self, replaced: impl Iterator<Item = Dependency>) {
         if self.version_table.keeps_exact_names() {
             self.exact.get_or_insert_default().versions.extend(replaced.filter(|one| !one.is_wide()));
         }
     }
 
+    /// Gives up the replaced versions, or the replaced copies, if there are more than `limit`. The value then
+    /// stays out of the second tier.
     pub(super) fn limit_exact(&mut self, limit: usize) {
         if let Some(exact) = &mut self.exact {
             exact.versions.limit_to(limit, |one| Arc::as_ptr(&one.version).addr());
@@ -336,13 +317,15 @@ impl OfCache {
         }
     }
 
-    /// Also removes what a prefix covers.
+    /// Removes duplicates, and the dependencies that a wide one covers.
     fn remove_duplicates(&mut self) {
         if self.copies.len() > 1 {
             sort_by_key(&mut self.copies, Arc::as_ptr);
             self.copies.dedup_by_key(|near| Arc::as_ptr(near));
         }
+        // These kinds sort last.
         let is_wide = |one: &Dependency| one.kind >= Kind::KeyPrefix;
+        // Most loaders read a few plain values. Their duplicates cost less than a sort.
         if self.depth == 0 && self.versions.len() <= FEW / 2 && !self.versions.iter().any(is_wide) {
             return;
         }
@@ -357,15 +340,21 @@ impl OfCache {
         }
     }
 
-    /// The largest prefix group that is worth replacing.
+    /// The prefix that would replace the most dependencies, if that is more than two. Among equals the name
+    /// decides, so that the result does not depend on the order of a hash map.
     fn largest_prefix(&self) -> Option<(Kind, &str)> {
-        let (mut sizes, mut rest) =
-            (foldhash::HashMap::<_, usize>::default(), self.versions.iter().peekable());
-        while let Some((kind, (wider, prefix))) = rest.find_map(|one| Some((one.kind, one.name_prefix()?))) {
+        let mut sizes = foldhash::HashMap::<_, usize>::default();
+        let mut rest = self.versions.iter().peekable();
+        while let Some(first) = rest.next() {
+            let Some((wider, prefix)) = first.name_prefix() else { continue };
             // Neighbours mostly have the same prefix, and then need no search.
-            let is_same = |one: &&Dependency| one.kind == kind && has_prefix(one.version.text(), prefix);
-            *sizes.entry((wider, prefix)).or_default() +=
-                1 + std::iter::from_fn(|| rest.next_if(is_same)).count();
+            let is_same =
+                |one: &&Dependency| one.kind == first.kind && has_prefix(one.version.text(), prefix);
+            let mut size = 1;
+            while rest.next_if(is_same).is_some() {
+                size += 1;
+            }
+            *sizes.entry((wider, prefix)).or_default() += size;
         }
         sizes
             .into_iter()
@@ -374,12 +363,21 @@ impl OfCache {
             .map(|(name_prefix, _)| name_prefix)
     }
 
-    /// Replaces the parts of `wider` by it. It does not know of changes before its stamp, so one broken part
-    /// stays.
+    /// Replaces the dependencies that `wider` covers by `wider`.
+    ///
+    /// `wider` does not know of changes before its stamp. So if some of them are broken already, one of those
+    /// stays. Otherwise an invalid entry would become valid again.
     fn widen(&mut self, wider: Dependency) {
-        let mut has_broken = planted(PlantedBug::PrefixForgetsChanges);
+        let mut keeps_broken = planted(PlantedBug::PrefixForgetsChanges);
         let is_replaced = |one: &mut Dependency| {
-            one.is_part_of(&wider) && (one.holds() || std::mem::replace(&mut has_broken, true))
+            if !one.is_part_of(&wider) {
+                return false;
+            }
+            if one.holds() || keeps_broken {
+                return true;
+            }
+            keeps_broken = true;
+            false
         };
         let replaced: Vec<_> = self.versions.extract_if(.., is_replaced).collect();
         self.keep_exact(replaced.into_iter());

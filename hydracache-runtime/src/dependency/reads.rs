@@ -2,11 +2,11 @@
 
 use super::dependencies::Dependencies;
 use super::names::Kind;
-use super::of_cache::Dependency;
+use super::single::Dependency;
 use super::version_table::KeyVersionTable;
 use crate::base::sync::{Arc, Mutex};
 
-/// Behind a lock, because a loader may lend it to other tasks.
+/// The record of a running loader. It is behind a lock, because the loader may lend it to other tasks.
 #[derive(Debug)]
 pub(crate) struct Reads(Mutex<State>);
 
@@ -26,22 +26,27 @@ impl Reads {
         Arc::new(Self(Mutex::new(State { open: Some(Dependencies::new(home)), ..State::default() })))
     }
 
-    /// Does nothing after the loader has returned.
+    /// Calls `work` with the dependencies so far. Does nothing after the loader has returned.
     #[inline]
     pub(crate) fn track<R>(&self, work: impl FnOnce(&mut Dependencies) -> R) -> Option<R> {
         self.0.lock().open.as_mut().map(work)
     }
 
-    /// Stops the tracking. Later calls return the same.
+    /// Stops the tracking, and returns the dependencies. Later calls return the same ones.
     pub(crate) fn seal(&self) -> Arc<Dependencies> {
         let mut state = self.0.lock();
         if let Some(mut all) = state.open.take() {
+            // Absent keys become dependencies only now, because `fills_absent` could still have replaced
+            // them.
             for (version_table, one) in std::mem::take(&mut state.absent).into_values() {
                 all.of_cache(&version_table).add(one.kind, &one.version, one.stamp);
             }
-            // A local cache that the loader has built and dropped will not change any more.
-            all.caches
-                .retain(|cache| !cache.version_table.is_closed() || !cache.all().all(Dependency::holds));
+            // A local cache that the loader has built and dropped will not change any more, so it is left
+            // out. A dependency that is broken already must stay.
+            all.caches.retain(|cache| {
+                let holds_for_good = cache.version_table.is_closed() && cache.all().all(Dependency::holds);
+                !holds_for_good
+            });
             for cache in &mut all.caches {
                 cache.compact();
                 cache.versions.shrink_to_fit();
@@ -56,6 +61,7 @@ impl Reads {
         let one = Dependency { kind: Kind::Key, version: version_table.version(Kind::Key, key), stamp };
         let State { open: Some(all), absent, .. } = &mut *self.0.lock() else { return };
         all.of_cache(version_table).add_flush(stamp);
+        // If the key was found absent before, the earlier stamp stays, which breaks first.
         absent
             .entry((Arc::as_ptr(version_table).addr(), key.to_owned()))
             .or_insert((Arc::clone(version_table), one));
@@ -69,6 +75,8 @@ impl Reads {
         else {
             return false;
         };
+        // The new dependency is taken before the old one is checked, so a change in between breaks one of
+        // them. A broken one stays.
         let rewritten = Dependency::from_now(version_table, Kind::RewrittenKey, key);
         if one.holds() {
             *one = rewritten;

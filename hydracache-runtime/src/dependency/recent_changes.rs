@@ -32,7 +32,7 @@ impl Changed {
     }
 }
 
-/// Two times plus one, so that 0 is none.
+/// The last two times of change. Each is stored plus one, so that 0 means none.
 #[derive(Debug, Default)]
 struct Slot {
     latest: AtomicU64,
@@ -40,19 +40,22 @@ struct Slot {
 }
 
 impl Slot {
-    /// `previous` is written first and read last, so a reader never loses a time that `latest` has had.
+    /// Records a change. `previous` is written first and read last, so a reader never loses a time that
+    /// `latest` has had.
     fn record(&self, now: Tick) {
         let new = now.raw().saturating_add(1);
         let _ = self.latest.fetch_update(Ordering::SeqCst, Ordering::SeqCst, |known| {
+            // Concurrent writers may arrive out of order. The earlier of the two times goes to `previous`.
             if known != new {
                 self.previous.fetch_max(known.min(new), Ordering::SeqCst);
             }
-            (known < new).then_some(new)
+            if known < new { Some(new) } else { None }
         });
     }
 
     fn read(&self) -> Option<Changed> {
         let time = |of: &AtomicU64| of.load(Ordering::SeqCst).checked_sub(1).map(Tick::from_raw);
+        // `latest` is read first, see `record`.
         Some(Changed { latest: time(&self.latest)?, previous: time(&self.previous) })
     }
 }
@@ -69,7 +72,8 @@ impl RecentChanges {
         Self { slots: (0..NAMES + GROUPS).map(|_| Slot::default()).collect(), since: OnceLock::new() }
     }
 
-    /// Call it when writers can find this table, and before it is read.
+    /// Notes when the recording began. Call it once writers can find this table, and before it is read. A
+    /// change that has missed the table then lies before that time.
     pub(super) fn begin(&self, now: impl FnOnce() -> Tick) {
         if self.since.get().is_none() {
             let _ = self.since.set(now());
@@ -129,10 +133,13 @@ impl RecentChanges {
 
     fn slot(&self, kind: Kind, text: &str) -> &Slot {
         let hash = (xxh3_64_with_seed(text.as_bytes(), kind as u64) >> 32) as usize;
-        &self.slots[if matches!(kind, Kind::Key | Kind::Tag) { hash % NAMES } else { NAMES + hash % GROUPS }]
+        let is_group = !matches!(kind, Kind::Key | Kind::Tag);
+        let at = if is_group { NAMES + hash % GROUPS } else { hash % NAMES };
+        &self.slots[at]
     }
 }
 
+/// The text before the first `:`. Unlike [`name_prefix`], this returns all of a key without one.
 fn first_segment(key: &str) -> &str {
     key.split(':').next().unwrap_or_default()
 }

@@ -20,21 +20,26 @@ use crate::key::StoreKey;
 /// coincidence: keys of the manual API count as one function if they have the same first segment.
 const DEEP: u8 = 3;
 
+/// The most other functions that a load remembers. If each level had its own prefix, the list would otherwise
+/// grow with the depth.
+const MAX_OTHER_FUNCTIONS: usize = 16;
+
 /// The functions whose loaders are around a load. Its own function is the last one.
 ///
 /// The loads of one function share an `S`.
 pub(crate) struct Recursions<V, S>(SmallVec<[SharedLevel<V, S>; 2]>);
 
-/// It can be cloned although `S` cannot.
+/// `Level` is generic over the whole `Arc`, so that its derived `Clone` does not need `S: Clone`.
 type SharedLevel<V, S> = Level<Arc<Shared<V, S>>>;
 
 #[derive(Clone)]
 struct Level<T> {
     /// The id of the cache, and the key prefix.
     function: (u64, SmolStr),
+    /// How many loads of this function are around its innermost one.
     around: u8,
     shared: T,
-    /// Those of the recursion when the call began.
+    /// The `writes` of the recursion when the call began.
     writes: u64,
 }
 
@@ -55,25 +60,29 @@ struct Kept<V> {
 }
 
 impl<V: Clone, S: Default> Recursions<V, S> {
-    /// Those of a load of `name_prefix` in `cache`, inside of the load `outer`.
+    /// The recursions of a load of the function `name_prefix` in `cache`. `outer` are those of the load
+    /// around it.
     pub(crate) fn new(outer: Option<&Self>, cache: u64, name_prefix: &str) -> Self {
         let mut levels = outer.map(|outer| outer.0.clone()).unwrap_or_default();
         let is_own = |level: &Level<_>| level.function.0 == cache && level.function.1 == name_prefix;
-        let own = match levels.iter().position(is_own).map(|at| levels.remove(at)) {
-            Some(Level { function, around, shared, .. }) => Level {
-                function,
-                around: around.saturating_add(1),
-                writes: shared.writes.load(Ordering::SeqCst),
-                shared,
-            },
+        let own = match levels.iter().position(is_own) {
+            // The function recurs. Its level moves to the end, and keeps what its loads share.
+            Some(at) => {
+                let Level { function, around, shared, .. } = levels.remove(at);
+                let writes = shared.writes.load(Ordering::SeqCst);
+                Level { function, around: around.saturating_add(1), shared, writes }
+            }
             None => {
-                let (states, kept, writes) = Default::default();
-                let shared = Arc::new(Shared { states, rank: levels.len(), kept, writes });
+                let shared = Arc::new(Shared {
+                    states: S::default(),
+                    rank: levels.len(),
+                    kept: PlainMutex::default(),
+                    writes: AtomicU64::new(0),
+                });
                 Level { function: (cache, name_prefix.into()), around: 0, shared, writes: 0 }
             }
         };
-        // If each level has its own prefix, the list would grow with the depth.
-        levels.truncate(16);
+        levels.truncate(MAX_OTHER_FUNCTIONS);
         levels.push(own);
         Self(levels)
     }
@@ -84,7 +93,8 @@ impl<V: Clone, S: Default> Recursions<V, S> {
 
     /// Whether the load is a part of a recursion. `is_sure`: a single repetition is no coincidence.
     pub(crate) fn is_deep(&self, is_sure: bool) -> bool {
-        self.own().around >= if is_sure { 1 } else { DEEP }
+        let needed = if is_sure { 1 } else { DEEP };
+        self.own().around >= needed
     }
 
     /// Whether no load of its function is around the load.
@@ -92,20 +102,20 @@ impl<V: Clone, S: Default> Recursions<V, S> {
         self.own().around == 0
     }
 
-    /// Those of its own function.
+    /// The states of the function of the load.
     pub(crate) fn states(&self) -> &S {
         &self.own().shared.states
     }
 
-    /// Those of the outermost function that recurs in its cache. Functions that call each other need their
-    /// values until that one returns.
+    /// The states of the outermost function that recurs in the cache of the load. Functions that call each
+    /// other need their values until that one returns.
     pub(crate) fn outermost_states(&self) -> &S {
         let own = self.own();
         let recurring = self.0.iter().filter(|level| level.around > 0 && level.function.0 == own.function.0);
         &recurring.min_by_key(|level| level.shared.rank).unwrap_or(own).shared.states
     }
 
-    /// Those of all its functions in a cache, with their key prefixes.
+    /// The states of each of the functions in one cache, with its key prefix.
     pub(crate) fn states_in(&self, cache: u64) -> impl Iterator<Item = (&SmolStr, &S)> {
         let in_cache = self.0.iter().filter(move |level| level.function.0 == cache);
         in_cache.map(|level| (&level.function.1, &level.shared.states))
@@ -118,15 +128,15 @@ impl<V: Clone, S: Default> Recursions<V, S> {
 
     /// Keeps a value, and drops the oldest ones above the weight `limit`, or above the number `most`.
     pub(crate) fn keep(&self, key: &StoreKey, value: V, weight: u64, (limit, most): (u64, usize)) {
-        // Dropped after the lock, because that runs user code.
+        // This is declared before the guard, so that the values are dropped after the lock. That runs user
+        // code.
         let mut dropped = Vec::new();
         let mut kept = self.own().shared.kept.lock();
         let kept =
             kept.get_or_insert_with(|| Kept { values: HashMap::new(), order: VecDeque::new(), weight: 0 });
-        while (kept.weight + weight > limit || kept.order.len() >= most)
-            && let Some((oldest, weight)) = kept.order.pop_front()
-        {
-            kept.weight -= weight;
+        while kept.weight + weight > limit || kept.order.len() >= most {
+            let Some((oldest, oldest_weight)) = kept.order.pop_front() else { break };
+            kept.weight -= oldest_weight;
             dropped.extend(kept.values.remove(&oldest));
         }
         kept.weight += weight;
@@ -138,10 +148,13 @@ impl<V: Clone, S: Default> Recursions<V, S> {
         self.own().shared.kept.lock().as_ref()?.values.get(key).cloned()
     }
 
-    /// For a recursion that has changed something itself, and must see that.
+    /// Drops the kept values of all functions around the load. Call it when the load changes a cache, because
+    /// the recursion must see its own change.
     pub(crate) fn forget(&self) {
         for Level { shared, .. } in &self.0 {
+            // Later calls do not take the outcomes of loads that began before, see `is_same`.
             shared.writes.fetch_add(1, Ordering::SeqCst);
+            // The binding drops the values after the lock, because that runs user code.
             let _kept = shared.kept.lock().take();
         }
     }

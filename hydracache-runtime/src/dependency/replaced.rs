@@ -13,7 +13,7 @@ const COPIED: usize = 64;
 pub(super) struct Replaced<T> {
     own: Vec<T>,
     shared: Vec<Arc<[T]>>,
-    /// There were too many.
+    /// There were too many elements, so none are kept any more.
     pub(super) is_lost: bool,
 }
 
@@ -34,7 +34,7 @@ impl<T: Clone> Replaced<T> {
         }
     }
 
-    /// Adds those of a value that was read.
+    /// Adds the elements of a value that was read. Its large lists are shared, and not copied.
     pub(super) fn add_all(&mut self, inner: &Self) {
         self.is_lost |= inner.is_lost;
         self.extend(inner.own.iter().cloned());
@@ -47,9 +47,12 @@ impl<T: Clone> Replaced<T> {
 
     /// Gives up if there are more than `limit` elements with different addresses.
     pub(super) fn limit_to(&mut self, limit: usize, address: impl Fn(&T) -> usize) {
-        if self.own.len() + self.shared.iter().map(|shared| shared.len()).sum::<usize>() > limit {
+        let count = self.own.len() + self.shared.iter().map(|shared| shared.len()).sum::<usize>();
+        if count > limit {
+            // The lists may overlap. Only a single list shows how many elements are different.
             self.own.extend(self.shared.drain(..).flat_map(|shared| shared.to_vec()));
         }
+        // A long list loses its duplicates, and is shared with readers from now on.
         if self.own.len() > COPIED.min(limit) {
             sort_by_key(&mut self.own, &address);
             self.own.dedup_by_key(|one| address(one));

@@ -1,4 +1,4 @@
-//! [`KeyVersionTable`]: the key version table: versions that only nested calls need.
+//! [`KeyVersionTable`]: the versions of keys and prefixes, which only nested calls need.
 
 use std::sync::atomic::{AtomicBool, AtomicU64};
 use std::sync::{OnceLock, Weak};
@@ -36,7 +36,7 @@ pub(crate) struct KeyVersionTable {
     key_prefixes: TagTable,
     tag_prefixes: TagTable,
     dependents: PlainMutex<Vec<Weak<dyn Dependent>>>,
-    /// The id of the cache that was last added to them. It spares loads the lock.
+    /// The id of the cache that was last added to `dependents`. Further loads of that cache need no lock.
     last_dependent: AtomicU64,
     /// Some keys whose last loads have invalidated what they had read: their hash, and the count in its two
     /// lowest bits.
@@ -100,7 +100,8 @@ impl KeyVersionTable {
         }
     }
 
-    /// The version of a name. Those of tags and namespaces are not here, so they get that of all changes.
+    /// The version of a name. Those of tags and namespaces are not kept in this table. For them it returns
+    /// the version that every change bumps, which is coarser and so safe.
     pub(crate) fn version(&self, kind: Kind, text: &str) -> Arc<TagVersion> {
         match kind {
             Kind::Flush => Arc::clone(&self.flush),
@@ -117,11 +118,13 @@ impl KeyVersionTable {
     /// Each version gets a new `number`, the narrowest first. So a reader that replaces a version by a wider
     /// one sees the change in one of the two.
     pub(crate) fn record(&self, written: Written<'_>, number: impl Fn() -> u64 + Copy) -> bool {
+        // Only for a key do the tables tell whether anything depends on it. Other changes always count.
         let mut matters = true;
         match written {
             Written::Key(key) | Written::Value(key) | Written::Rewritten(key) => {
                 let key = without_version(key.as_str());
                 matters = self.keys.bump(&key, number);
+                // Loaders that fill the same absent key must not invalidate each other.
                 if !matches!(written, Written::Rewritten(_)) {
                     matters |= self.rewritten_keys.bump(&key, number);
                 }
@@ -132,42 +135,62 @@ impl KeyVersionTable {
                 self.keys.bump_all(|key| covers(&prefix, key), number);
                 self.rewritten_keys.bump_all(|key| covers(&prefix, key), number);
                 self.key_prefixes.bump(name_prefix(&prefix), number);
+                // A prefix of one segment has the empty `name_prefix`, but is itself that of its keys.
                 self.key_prefixes.bump(&prefix, number);
                 if let Some(cut) = stored::cut_first_segment(&prefix) {
                     self.key_prefixes.bump(cut, number);
                 }
             }
             Written::Tag(tag) => _ = self.tag_prefixes.bump(name_prefix(tag), number),
+            // `Validity` has the versions of namespaces and of whole tags.
             Written::Namespace(_) => {}
             Written::Flush => _ = self.key_prefixes.bump(FLUSH, number),
         }
-        self.key_prefixes.bump(ANYTHING, number) || matters
+        matters |= self.key_prefixes.bump(ANYTHING, number);
+        matters
     }
 
     /// Adds a cache that must learn of changes. Call it before its entry is checked for the first time.
     pub(crate) fn add_dependent(&self, id: u64, cache: impl FnOnce() -> Weak<dyn Dependent>) {
         if self.last_dependent.load(Ordering::Acquire) != id {
-            let (cache, mut dependents) = (cache(), self.dependents.lock());
+            let cache = cache();
+            let mut dependents = self.dependents.lock();
             dependents.retain(|known| known.strong_count() > 0 && !known.ptr_eq(&cache));
             dependents.push(cache);
+            // The id is stored last, so a load that skips the lock knows that its cache is in the list.
             self.last_dependent.store(id, Ordering::Release);
         }
     }
 
+    /// Makes the caches that have read this one check their entries again.
     pub(crate) fn tell_dependents(&self) {
-        // Not under the lock: this may be the last reference to a cache, whose values are then dropped.
+        // The list is copied, so that no cache is upgraded under the lock. That may give the last reference
+        // to it, whose drop runs user code.
         let dependents = self.dependents.lock().clone();
-        dependents.iter().filter_map(Weak::upgrade).for_each(|cache| cache.check_again());
+        for cache in dependents.iter().filter_map(Weak::upgrade) {
+            cache.check_again();
+        }
     }
 
-    /// Records whether a load has invalidated what it had read. Returns whether this key does so each time.
+    /// Records whether a load has invalidated what it had read. Returns whether this key has done so in
+    /// [`SELF_INVALIDATIONS`] loads in a row.
+    ///
+    /// Keys share the slots, and a race may lose a count. That only delays a report.
     pub(crate) fn always_invalidates_itself(&self, key_hash: u64, has_done_so: bool) -> bool {
-        let (slot, key) = (&self.self_invalidated[(key_hash >> 59) as usize], key_hash & !3);
-        let before = Some(slot.load(Ordering::Relaxed) ^ key).filter(|count| *count <= SELF_INVALIDATIONS);
-        let count = if has_done_so { SELF_INVALIDATIONS.min(before.unwrap_or(0) + 1) } else { 0 };
-        if has_done_so || before.is_some() {
-            slot.store(key | count, Ordering::Relaxed);
+        // The five highest bits of the hash choose the slot. The two lowest ones make room for the count.
+        let slot = &self.self_invalidated[(key_hash >> 59) as usize];
+        let key = key_hash & !3;
+        // If the slot holds this key, its bits cancel out and the count remains.
+        let before = slot.load(Ordering::Relaxed) ^ key;
+        let is_in_slot = before <= SELF_INVALIDATIONS;
+        if !has_done_so {
+            if is_in_slot {
+                slot.store(key, Ordering::Relaxed);
+            }
+            return false;
         }
+        let count = if is_in_slot { SELF_INVALIDATIONS.min(before + 1) } else { 1 };
+        slot.store(key | count, Ordering::Relaxed);
         count == SELF_INVALIDATIONS
     }
 
@@ -183,8 +206,8 @@ impl KeyVersionTable {
 
     /// Removes the versions on which nothing depends.
     pub(crate) fn prune(&self) {
-        [&self.keys, &self.rewritten_keys, &self.key_prefixes, &self.tag_prefixes]
-            .into_iter()
-            .for_each(TagTable::prune);
+        for table in [&self.keys, &self.rewritten_keys, &self.key_prefixes, &self.tag_prefixes] {
+            table.prune();
+        }
     }
 }
