@@ -198,17 +198,24 @@ impl ClusterBuilder {
     /// If the future is dropped early, the node may have joined without a cache.
     pub async fn start(self) -> CacheResult<HydraCache> {
         let problems = self.problems();
-        let (Some(control_plane), true) = (self.control_plane, problems.is_empty()) else {
-            let node = self.candidate.node_id();
-            let message = format!("the node `{node}` has invalid settings:\n  - {}", problems.join("\n  - "));
-            return Err(Error::new(ErrorKind::Configuration, message));
+        let control_plane = match self.control_plane {
+            Some(control_plane) if problems.is_empty() => control_plane,
+            // A missing control plane is among the problems.
+            _ => {
+                let node = self.candidate.node_id();
+                let message =
+                    format!("the node `{node}` has invalid settings:\n  - {}", problems.join("\n  - "));
+                return Err(Error::new(ErrorKind::Configuration, message));
+            }
         };
-        let (bus, mut lease) = (control_plane.invalidation_bus(), control_plane.lease());
+        let bus = control_plane.invalidation_bus();
+        let mut lease = control_plane.lease();
         let session = Arc::new(Session::new(control_plane, self.discovery, self.bootstrap));
         if self.joins_in_background {
+            // The cache is in use before the node has joined, and must not answer until then.
             lease = Some(Arc::new(LeaseOnceJoined { session: Arc::clone(&session), lease }));
         }
-        // Receives invalidations before it joins, so it misses none.
+        // The cache is built first, so it receives invalidations before it joins, and misses none.
         let cache = self
             .local
             .with_bus(Arc::new(FencedBus::new(Arc::clone(&session), bus)))
@@ -218,10 +225,12 @@ impl ClusterBuilder {
             .try_build()?;
         match link(&cache.engine) {
             Some(link) if self.joins_in_background || cache.engine.validity.is_off() => {
-                // While there was no cluster, nobody could tell this node of writes.
+                // The cache is flushed when the node joins, because nobody could tell it of writes before.
                 let engine = Arc::downgrade(&cache.engine);
                 let flush = move || {
-                    if let Some(engine) = engine.upgrade().filter(|engine| !engine.validity.is_off()) {
+                    if let Some(engine) = engine.upgrade()
+                        && !engine.validity.is_off()
+                    {
                         engine.flush(Initiator::Node("cluster"));
                     }
                 };
@@ -238,6 +247,7 @@ impl ClusterBuilder {
         self.start().await
     }
 
+    /// One message for each invalid setting, so that the user sees all of them at once.
     fn problems(&self) -> Vec<String> {
         let mut problems = Vec::new();
         match (&self.control_plane, &self.cluster) {

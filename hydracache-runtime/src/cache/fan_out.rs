@@ -84,6 +84,7 @@ where
 {
     let mut values = Vec::new();
     let ended = each(keys, call, |at, result| {
+        // Calls end in any order, so each value goes to the position of its key.
         if values.len() <= at {
             values.resize_with(at + 1, || None);
         }
@@ -122,7 +123,8 @@ where
     values
 }
 
-/// Runs the calls, polled by the task that polls this; each result is handed on with its position.
+/// Runs the calls in the task that polls this, [`AT_ONCE`] at a time. Passes each result to `ended`, with the
+/// position of its key. If that breaks, the running calls are dropped.
 async fn each<K, R, B, Fut: Future<Output = R>>(
     keys: impl IntoIterator<Item = K>,
     mut call: impl FnMut(K) -> Fut,
@@ -137,26 +139,26 @@ async fn each<K, R, B, Fut: Future<Output = R>>(
             {
                 running.push((at, Box::pin(call(key))));
             }
-            let mut at_rest = true;
+            let mut has_any_ended = false;
             let mut next = 0;
             while let Some((at, future)) = running.get_mut(next) {
                 let Poll::Ready(result) = future.as_mut().poll(context) else {
                     next += 1;
                     continue;
                 };
-                at_rest = false;
+                has_any_ended = true;
                 let at = *at;
                 drop(running.remove(next));
                 if let ControlFlow::Break(with) = ended(at, result) {
                     return Poll::Ready(ControlFlow::Break(with));
                 }
             }
-            if running.is_empty() && at_rest {
-                return Poll::Ready(ControlFlow::Continue(()));
+            // A call that has ended makes room for the next key. The new call must be polled before this
+            // returns, or nothing would wake the task for it.
+            if has_any_ended {
+                continue;
             }
-            if at_rest {
-                return Poll::Pending;
-            }
+            return if running.is_empty() { Poll::Ready(ControlFlow::Continue(())) } else { Poll::Pending };
         }
     })
     .await

@@ -85,6 +85,7 @@ impl HydraCache {
         if let Some(value) = view::in_hot_cache::<T, _>(self, key.as_ref()) {
             return Ok(value);
         }
+        // `start` needs the options. So a hit in the store is looked for first, without them.
         if let Some(value) = view::found(self, key.as_ref()) {
             return Ok(value);
         }

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use super::commit_list::CommitList;
 use crate::base::sync::PlainMutex;
 
-/// By the address of the connection.
+/// The commit lists, by the address of their connection.
 static OPEN: PlainMutex<BTreeMap<usize, CommitList>> = PlainMutex::new(BTreeMap::new());
 
 /// Connects a connection with the commit list of its transaction, until it is dropped.

@@ -80,6 +80,7 @@ impl WriteIntent {
 impl Drop for WriteIntent {
     fn drop(&mut self) {
         if let Some(intent) = self.intent.take() {
+            // Nobody has said how the write ended. It may have happened, or may still happen.
             self.cache.engine.give_up_in_doubt(&intent, InDoubtWrite::Failed).fire();
         }
     }

@@ -26,6 +26,8 @@ impl LocalBuilder {
         self.with_bus(bus)
     }
 
+    /// Sets the bus, and the function that connects it. Only the setters of a bus or a tier name that
+    /// function, so the linker drops it from other programs.
     pub(crate) fn with_bus(mut self, bus: Arc<dyn CacheInvalidationBus>) -> Self {
         self.bus = Some(bus);
         self.connect = Some(start::connect);

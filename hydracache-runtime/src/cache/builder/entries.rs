@@ -67,7 +67,9 @@ impl LocalBuilder {
     /// Sets the eviction policy: which entries are removed when the cache is full (default
     /// [`Eviction::Clock`]).
     pub fn eviction(mut self, eviction: Eviction) -> Self {
-        (self.eviction, self.new_store) = (eviction, AnyStore::new);
+        self.eviction = eviction;
+        // Only this setter names the other stores, so the linker drops them from a program that chooses none.
+        self.new_store = AnyStore::new;
         self
     }
 

@@ -42,6 +42,7 @@ impl KeyOps<'_> {
         if !knows_view || !self.engine.is_hot_hit(found.entry, || found.least_hash(), policy, || text) {
             return None;
         }
+        // A value of another type is no hit here. The read in the store reports it.
         let taken = take(found.entry, found.entry.stored.value_with_type(format.erased)?)?;
         self.count(Count::Hit);
         found.entry.record_use();
@@ -49,6 +50,8 @@ impl KeyOps<'_> {
         Some(taken)
     }
 
+    /// Finds a key for which `KeyHead::parts_of_text` has no parts. Not inlined, so that the usual hit stays
+    /// small.
     #[inline(never)]
     fn find_any_text(&self, text: &str) -> Option<HotSlot<'_>> {
         self.engine.memory.hot_caches.find(KeySpace::TEXTS, CompactKey::of_text(text).parts())

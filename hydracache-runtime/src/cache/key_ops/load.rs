@@ -13,9 +13,8 @@ use crate::entry::load_policy::LoadPolicy;
 use crate::entry::options::{CacheOptions, RefreshOptions};
 use crate::entry::type_info::value_as;
 use crate::entry::value::{Format, MemoryValue, ValueFormat};
-use crate::key::Key;
-use crate::key::KeyRoom;
 use crate::key::tag::Tag;
+use crate::key::{Key, KeyRoom};
 use crate::load::driver::{Closure, Driver, Returns};
 use crate::load::error_sharing::ErrorCloner;
 use crate::load::refresh::Refresh;
@@ -80,7 +79,7 @@ pub(crate) struct Started {
 }
 
 pub(crate) enum Found {
-    /// With a refresh that is about to start.
+    /// A cached value, and the refresh that the caller must start, if one is due.
     Hit(Loaded, Option<Box<Refresh>>),
     Miss(Call),
 }
@@ -103,6 +102,8 @@ impl KeyOps<'_> {
                 .map_err(|error| error.about(text))?,
         };
         let lookup = look_up(self, key, Some(&policy));
+        // These three are closures, because a plain hit needs none of them. A refresh in the background needs
+        // a tokio runtime, and a loader that is not tied to its caller.
         let background = || !request.in_place && Handle::try_current().is_ok();
         let miss = || Miss::new(self, key, self.namespace_version(), lookup.absent_since());
         let call = |miss| self.call(miss, format, request, &policy);
@@ -121,6 +122,8 @@ impl KeyOps<'_> {
                     self.hit(key, entry);
                     return Err(error);
                 }
+                // The cached error has another type, as that of an annotated function does. So this call
+                // loads.
                 None => Found::Miss(call(miss())?),
             },
             ReadAction::Rejected(entry) => Found::Miss(call(miss())?.rejecting(entry)),
@@ -130,6 +133,7 @@ impl KeyOps<'_> {
         Ok(Started { found, errors: request.errors() })
     }
 
+    /// The call that loads a key which has missed. Fails if its options are invalid.
     fn call(
         &self,
         miss: Miss,
@@ -194,18 +198,23 @@ impl<T: MemoryValue> ReadThrough<T> {
         Fut: Future<Output = Result<T, E>>,
     {
         let returns = self.returns();
-        Driver::in_place(
-            self.started.found.into_run(Execution::InPlace).0,
-            Closure::new(loader, None),
-            returns,
-        )
+        // A load in place cannot run in the background, so no refresh is started.
+        let (run, _refresh) = self.started.found.into_run(Execution::InPlace);
+        Driver::in_place(run, Closure::new(loader, None), returns)
     }
 
+    /// How the driver converts results: an error of the loader gets its key, and the caller gets a
+    /// `CacheResult` as it is.
     fn returns<E: Into<Box<dyn StdError + Send + Sync>>>(
         &self,
     ) -> Returns<Result<T, E>, T, Error, CacheResult<T>> {
-        let (format, errors) = (self.format, self.started.errors);
-        Returns { split: with_key, join: |result, _| result, format, errors, report: None }
+        Returns {
+            split: with_key,
+            join: |result, _| result,
+            format: self.format,
+            errors: self.started.errors,
+            report: None,
+        }
     }
 }
 

@@ -51,6 +51,7 @@ impl<T: MemoryValue> TypedCache<T> {
         if let Some(value) = view::in_hot_cache::<T, _>(self, key.as_ref()) {
             return Ok(value);
         }
+        // `start` needs the options. So a hit in the store is looked for first, without them.
         if let Some(value) = view::found(self, key.as_ref()) {
             return Ok(value);
         }

@@ -74,6 +74,7 @@ impl<T: MemoryValue> TypedCache<T> {
         Self { cache, format, namespace: Arc::new(namespace), query: None }
     }
 
+    /// The operations on keys in the namespace of this view. They count for its query, if it has one.
     fn ops(&self) -> KeyOps<'_> {
         let counters = self.query.and_then(|at| Some(&self.cache.engine.queries().get(at.into())?.counters));
         KeyOps { namespace: Namespace::Version(&self.namespace.version), counters, ..self.cache.ops() }
@@ -92,7 +93,9 @@ impl<T: MemoryValue> TypedCache<T> {
         let policy = match refresh {
             None => LoadPolicy::NONE,
             Some(refresh) => {
-                LoadPolicy::new(refresh, self.cache.engine.resolve_ttl(options.ttl).ok()?).ok()?
+                // Invalid options are no hit. The normal read that follows returns their error.
+                let ttl = self.cache.engine.resolve_ttl(options.ttl).ok()?;
+                LoadPolicy::new(refresh, ttl).ok()?
             }
         };
         self.ops().found(text, &self.format, &policy, accepts)
@@ -242,6 +245,7 @@ impl<T: MemoryValue> TypedCache<T> {
     /// As [`HydraCache::remove`].
     #[track_caller]
     pub fn remove(&self, key: impl AsRef<str>) -> WriteReceipt<bool> {
+        // The place of the caller is read outside the closure, which `#[track_caller]` does not reach.
         let by = Initiator::here();
         self.with_key(key.as_ref(), |ops, key| ops.remove(key.into(), by))
     }
@@ -255,6 +259,7 @@ impl<T: MemoryValue> TypedCache<T> {
     /// As [`HydraCache::expire_key`].
     #[track_caller]
     pub fn expire_key(&self, key: impl AsRef<str>) -> WriteReceipt<bool> {
+        // The place of the caller is read outside the closure, which `#[track_caller]` does not reach.
         let by = Initiator::here();
         self.with_key(key.as_ref(), |ops, key| ops.expire(key.into(), by))
     }
@@ -279,6 +284,7 @@ impl<T: MemoryValue> TypedCache<T> {
     /// As [`HydraCache::invalidate_prefix`], within the view.
     #[track_caller]
     pub fn invalidate_prefix(&self, prefix: impl AsRef<str>) -> WriteReceipt<u64> {
+        // The place of the caller is read outside the closure, which `#[track_caller]` does not reach.
         let by = Initiator::here();
         self.with_key(prefix.as_ref(), |_, text| self.cache.invalidate_prefix_by(text, by))
     }
