@@ -32,7 +32,7 @@ struct InTier {
     engine: Arc<Engine>,
     key: StoreKey,
     values: Values,
-    /// Those that are known before the write.
+    /// The tags that are known before the write.
     tags: EntryTags,
     answer: Arc<PlainMutex<Option<RemoteWrite>>>,
 }
@@ -40,7 +40,10 @@ struct InTier {
 impl InTier {
     /// `None` without a second tier.
     fn new(engine: &Arc<Engine>, intent: &Intent, values: Values, options: &CacheOptions) -> Option<Self> {
-        let mut options = engine.uses_second_tier().then(|| options.clone())?;
+        if !engine.uses_second_tier() {
+            return None;
+        }
+        let mut options = options.clone();
         values.configure(&mut options);
         let tags = ops_of_site(engine, values.site).spec(intent.key.as_str(), &options).ok()?.tags;
         Some(Self {
@@ -52,6 +55,8 @@ impl InTier {
         })
     }
 
+    /// Reads the markers of the entry before the body runs. The tier takes the value only if no other write
+    /// changes them meanwhile.
     fn ask(&self) -> BoxFuture<'static, ()> {
         let Self { engine, key, values, tags, answer } = self.clone();
         Box::pin(async move {
@@ -103,10 +108,10 @@ impl<V: Clone + Send + Sync + 'static> CachePutGuard<V> {
         options: CacheOptions,
         instead: Option<Guard>,
     ) -> Self {
-        let in_tier = of
-            .as_ref()
-            .ok()
-            .and_then(|(engine, intent)| InTier::new(engine, intent.as_ref()?, values, &options));
+        let in_tier = match &of {
+            Ok((engine, Some(intent))) => InTier::new(engine, intent, values, &options),
+            _ => None,
+        };
         Self {
             of,
             values,
@@ -158,6 +163,7 @@ impl<V: Clone + Send + Sync + 'static> CachePutGuard<V> {
     /// Stores the written value. If there was another write in between, removes the key instead.
     #[track_caller]
     pub fn put(mut self, value: V) -> Published {
+        // The body may have begun a transaction and left it open. Then the value must not be stored.
         for watch in mem::take(&mut self.watched) {
             self = self.on(watch.state());
         }
@@ -179,13 +185,16 @@ impl<V: Clone + Send + Sync + 'static> CachePutGuard<V> {
             self.values.with_value(mem::take(&mut self.options), &value)
         };
         let ops = ops_of_site(&engine, self.values.site);
-        let stored = intent.as_ref().zip(options);
-        let in_tier = self.in_tier.take().and_then(|in_tier| in_tier.take());
-        let entry = stored
-            .map(|(intent, options)| ops.outcome(intent, value, &self.format, (&options, in_tier.as_ref())));
-        let (entry, local) = match entry.transpose() {
-            Ok(entry) => (entry, Ok(())),
-            Err(error) => (None, Err(error)),
+        let in_tier = self.in_tier.take().and_then(InTier::take);
+        // Without an entry, the write removes the key. The caller still learns why the value was refused.
+        let (entry, local) = match (&*intent, options) {
+            (Some(intent), Some(options)) => {
+                match ops.outcome(intent, value, &self.format, (&options, in_tier.as_ref())) {
+                    Ok(entry) => (Some(entry), Ok(())),
+                    Err(error) => (None, Err(error)),
+                }
+            }
+            _ => (None, Ok(())),
         };
         let in_tier = in_tier.map(|(write, _)| write);
         let value = intent
@@ -196,7 +205,7 @@ impl<V: Clone + Send + Sync + 'static> CachePutGuard<V> {
 }
 
 impl<V> CachePutGuard<V> {
-    /// Its key.
+    /// What the write outdates: the key of its entry. With a second tier, the body first waits for a read there.
     #[track_caller]
     pub fn targets(&self) -> WriteTargets {
         process::record_write(Location::caller());
@@ -223,7 +232,10 @@ impl<V> CachePutGuard<V> {
 fn may_be_made_of_others(site: &'static CallSite, body: Option<&Arc<Write>>) -> bool {
     let of_loads =
         with_function(site, |state| state?.known_counters()?.loaded_values.any_is_made_of_others());
-    of_loads.unwrap_or_else(|| !site.is_independent() && body.is_some_and(|body| body.has_read()))
+    match of_loads {
+        Some(is_made_of_others) => is_made_of_others,
+        None => !site.is_independent() && body.is_some_and(|body| body.has_read()),
+    }
 }
 
 /// Removes the key of a write that may still happen.

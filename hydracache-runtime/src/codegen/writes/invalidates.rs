@@ -59,7 +59,8 @@ impl Guard {
     /// A guard with the invalidations that are known before the write.
     #[track_caller]
     pub fn new(pending: impl IntoIterator<Item = PendingInvalidation>) -> Self {
-        let (pending, place) = (Vec::from_iter(pending), Location::caller());
+        let pending = Vec::from_iter(pending);
+        let place = Location::caller();
         let open = PendingInvalidation::open(&pending, place);
         Self { pending, connections: Connections::default(), place, open, stack: Stack::default() }
     }
@@ -86,7 +87,9 @@ impl Guard {
     pub fn targets(&self, functions: &[&'static CallSite], tags: &[&'static str]) -> WriteTargets {
         let targets =
             WriteTargets::new(self.pending.iter().flat_map(PendingInvalidation::each), functions, tags);
-        if !(functions.is_empty() && tags.is_empty()) {
+        // The audit has known the other targets since `new`. It must not blame a value that these will end.
+        let has_late_targets = !functions.is_empty() || !tags.is_empty();
+        if has_late_targets {
             let caches = || Runtime::current().caches().map(|cache| Arc::downgrade(&cache.engine)).collect();
             self.open.add(|| (targets.write(), caches()));
         }
@@ -99,7 +102,7 @@ impl Guard {
         self.pending.clear();
     }
 
-    /// The same if inner attributes may have invalidations to wait for.
+    /// Invalidates nothing, like `defuse`. The result waits for the invalidations of inner attributes.
     pub fn skip(mut self) -> Published {
         self.pending.clear();
         self.apply([])
@@ -119,9 +122,12 @@ impl Guard {
     }
 
     pub(in crate::codegen) fn mark_in_doubt(&self, doubt: InDoubtWrite) {
-        self.pending.iter().for_each(|pending| pending.mark_in_doubt(doubt));
+        for pending in &self.pending {
+            pending.mark_in_doubt(doubt);
+        }
     }
 
+    /// Takes the invalidations that are due now. Those of an open transaction wait for its commit instead.
     pub(in crate::codegen) fn take_part(&mut self) -> Part {
         let all = self.connections.due_now(mem::take(&mut self.pending), self.place);
         Part::Invalidations { all, place: self.place, _open: mem::take(&mut self.open) }
@@ -139,8 +145,8 @@ impl Drop for Guard {
             return;
         }
         self.mark_in_doubt(InDoubtWrite::of_drop());
-        let invalidate = || self.finish().fire();
-        if catch_unwind(AssertUnwindSafe(invalidate)).is_err() {
+        // The body may be unwinding, and a second panic would abort the process.
+        if catch_unwind(AssertUnwindSafe(|| self.finish().fire())).is_err() {
             tracing::error!(target: LOG_TARGET, "the invalidation after a write panicked");
         }
     }

@@ -28,24 +28,25 @@ impl Published {
         confirmation
     }
 
-    /// The same for `at = "before"`.
+    /// Waits for other processes, for `at = "before"`. The audit repeats no calls, because the write is still to come.
     pub async fn wait_before_write(self) {
         Confirmation::new(self.publication().await);
     }
 
-    /// The same in a blocking function.
+    /// Like `wait`, in a blocking function.
     pub fn wait_blocking(self) -> Confirmation {
         let confirmation = Confirmation::new(self.publication().wait_blocking());
         replay_after_write_blocking();
         confirmation
     }
 
-    /// The same for `at = "before"`.
+    /// Like `wait_before_write`, in a blocking function.
     pub fn wait_blocking_before_write(self) {
         Confirmation::new(self.publication().wait_blocking());
     }
 
-    /// Logs an error in this process, such as a key that is too long. It does not change the result.
+    /// What is left to wait for. An error in this process, such as a key that is too long, is only logged: it
+    /// must not change the result of a write that has happened.
     fn publication(self) -> WriteReceipt {
         let (local, publication) = self.0.split();
         if let Err(error) = local {
@@ -71,7 +72,7 @@ impl Confirmation {
 pub struct Confirmations(pub(in crate::codegen) Arc<Write>);
 
 impl Confirmations {
-    /// Adds that of the write itself.
+    /// Adds the confirmation of the write itself. The first failure is kept.
     pub fn add(&self, own: Confirmation) {
         if let Err(error) = own.0 {
             self.0.not_confirmed.get_or_init(|| error);

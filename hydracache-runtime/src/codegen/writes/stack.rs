@@ -37,11 +37,14 @@ impl Stack {
     /// An attribute that finds no outer one in its frame acts by itself: another macro between the two may
     /// have moved it to another task.
     pub(in crate::codegen) fn new(has_inner: bool, has_outer: bool) -> Self {
-        let in_frame =
-            || frame::with_writes(|writes| writes.innermost()?.stack.lock().clone()?.downcast().ok())?;
-        let outer = has_outer.then(in_frame).flatten();
-        let new = || Arc::new(PlainMutex::new(Some(Vec::new())));
-        Self { is_outermost: outer.is_none(), parts: outer.or_else(|| has_inner.then(new)), has_inner }
+        let of_outer = if has_outer { parts_in_frame() } else { None };
+        let is_outermost = of_outer.is_none();
+        let parts = if is_outermost && has_inner {
+            Some(Arc::new(PlainMutex::new(Some(Vec::new()))))
+        } else {
+            of_outer
+        };
+        Self { parts, is_outermost, has_inner }
     }
 
     /// Lets the next inner attribute find the stack.
@@ -64,6 +67,7 @@ impl Stack {
                 parts.extend(own);
                 return WriteReceipt::new(Ok(()));
             }
+            // An inner attribute gets here if it has outlived the outermost one. Then it acts by itself.
             all = parts.take().unwrap_or_default();
         }
         all.extend(own);
@@ -71,6 +75,13 @@ impl Stack {
     }
 }
 
+/// The parts that the attribute around this one has shown with [`Stack::show_in`].
+fn parts_in_frame() -> Option<Arc<Parts>> {
+    let shown = frame::with_writes(|writes| writes.innermost()?.stack.lock().clone())??;
+    shown.downcast().ok()
+}
+
+/// Applies the parts as one write, so that its own tags spare the values that it stores.
 fn apply(mut parts: Vec<Part>) -> WriteReceipt {
     let mut values = Vec::new();
     for part in mem::take(&mut parts) {

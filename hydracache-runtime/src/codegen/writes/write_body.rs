@@ -1,4 +1,4 @@
-//! The body of `#[invalidates]` and `#[cache_put]`. Its cached calls know what the write outdates.
+//! The body of `#[invalidates]` and `#[cache_put]`. Cached calls inside it know what the write outdates.
 
 use std::pin::Pin;
 use std::task::{Context, Poll, ready};
@@ -14,7 +14,7 @@ use crate::key::without_version;
 /// What a write is going to invalidate.
 pub struct WriteTargets {
     write: Arc<Write>,
-    /// It must have ended before the body runs. The lock keeps the future of a write `Sync`.
+    /// Work that must end before the body runs. The lock keeps the future of a write `Sync`.
     first: Option<PlainMutex<BoxFuture<'static, ()>>>,
 }
 
@@ -41,13 +41,16 @@ impl WriteTargets {
         }
     }
 
+    /// Lets the body run only after `first` has ended.
     pub(in crate::codegen) fn after(mut self, first: Option<BoxFuture<'static, ()>>) -> Self {
         self.first = first.map(PlainMutex::new);
         self
     }
 
     fn block_on_first(&mut self) {
-        self.first.take().into_iter().for_each(|first| block_on(&mut *first.lock()));
+        if let Some(first) = self.first.take() {
+            block_on(&mut *first.lock());
+        }
     }
 
     fn poll_first(&mut self, context: &mut Context<'_>) -> Poll<()> {

@@ -35,7 +35,7 @@ const LOG_TARGET: &str = "hydracache_runtime::engine::sweeper";
 /// How often the thread checks for work.
 const TICK: Duration = Duration::from_millis(200);
 
-/// The same for the timer that replaces it in a browser, where each wake-up costs battery.
+/// How often a timer checks for work in a browser, where each wake-up costs battery.
 const TICK_IN_BROWSER: Duration = Duration::from_secs(1);
 
 /// What the sweeper needs to know about a cache.
@@ -50,7 +50,7 @@ pub(in crate::engine) struct State {
     is_urgent: std::sync::atomic::AtomicBool,
     /// The pass that writers share while the sweeper is behind.
     pub(in crate::engine) shared_pass: PlainMutex<Option<TagPass>>,
-    /// That of entries without a namespace. See [`Engine::kept_until`].
+    /// The stale window of entries without a namespace. See [`Engine::kept_until`].
     pub(in crate::engine) stale_window: StaleWindow,
 }
 
@@ -75,9 +75,9 @@ impl State {
 
     /// Asks for a pass now.
     pub(in crate::engine) fn hurry(&self) {
-        if !self.is_urgent.swap(true, Ordering::AcqRel)
-            && let Some(thread) = THREAD.lock().as_ref()
-        {
+        // Only the first writer wakes the thread, so the others take no lock.
+        let was_urgent = self.is_urgent.swap(true, Ordering::AcqRel);
+        if !was_urgent && let Some(thread) = THREAD.lock().as_ref() {
             thread.unpark();
         }
     }
@@ -91,6 +91,7 @@ impl State {
         }
     }
 
+    /// Whether an entry may have died. The clock is read only if some entry expires.
     fn is_due(&self, now: impl FnOnce() -> Tick) -> bool {
         if self.dead.load(Ordering::Relaxed) {
             return true;
@@ -140,8 +141,10 @@ impl Engine {
     #[inline(never)]
     fn remove_some_invalid(&self, key: KeyRef<'_>) {
         self.memory.reclaim(key, self.validity.checkpoint(), &|found| {
-            !self.validity.is_valid(&found.entry)
-                && self.remove_expired(found.key(&mut String::new()), &found.entry)
+            if self.validity.is_valid(&found.entry) {
+                return false;
+            }
+            self.remove_expired(found.key(&mut String::new()), &found.entry)
         });
     }
 }
@@ -176,9 +179,12 @@ pub(in crate::engine) fn watch(engine: &Arc<Engine>) {
     engine.config.standby.afterwards(start);
 }
 
+/// Starts the sweeper unless it runs in this process.
 fn start() {
+    // The sweeper decides to end under this lock, so a new cache is either seen by it or starts another one.
     let _caches = CACHES.lock();
-    if RUNS_IN.swap(process_id(), Ordering::Relaxed) == process_id() {
+    let ran_in = RUNS_IN.swap(process_id(), Ordering::Relaxed);
+    if ran_in == process_id() {
         return;
     }
     if let Some(event_loop) = EventLoop::current() {
@@ -193,22 +199,27 @@ fn start() {
 /// the parent.
 #[inline]
 fn continue_after_fork() {
-    if ![0, process_id()].contains(&USED_IN.load(Ordering::Relaxed)) {
+    let used_in = USED_IN.load(Ordering::Relaxed);
+    if used_in != 0 && used_in != process_id() {
         restart_after_fork();
     }
 }
 
 #[cold]
 fn restart_after_fork() {
+    // The list is taken first: once `USED_IN` has changed, another thread may add a cache of the child.
     let inherited = all_engines();
-    if USED_IN.swap(process_id(), Ordering::Relaxed) != process_id() {
-        start();
-        for engine in inherited.filter(|engine| engine.has_bus()) {
-            engine.switch_off();
-            let why = "its bus or second tier does not survive a fork";
-            if let Some(problem) = engine.problems().add(ProblemKind::Forked, "", &why) {
-                tracing::error!(target: LOG_TARGET, cache = engine.config.name, "{problem}");
-            }
+    let used_in = USED_IN.swap(process_id(), Ordering::Relaxed);
+    if used_in == process_id() {
+        // Another thread of the child has come first.
+        return;
+    }
+    start();
+    for engine in inherited.filter(|engine| engine.has_bus()) {
+        engine.switch_off();
+        let why = "its bus or second tier does not survive a fork";
+        if let Some(problem) = engine.problems().add(ProblemKind::Forked, "", &why) {
+            tracing::error!(target: LOG_TARGET, cache = engine.config.name, "{problem}");
         }
     }
 }
@@ -262,10 +273,14 @@ fn visit(engine: Arc<Engine>) {
         checker.tick(&engine);
     }
     drop(engine.memory.hot_caches.take_removed());
-    let (state, began) = (&engine.sweep, Instant::now());
-    let is_urgent = state.is_urgent.swap(false, Ordering::AcqRel) && engine.validity.tags.is_full();
+    let state = &engine.sweep;
+    let began = Instant::now();
+    let was_hurried = state.is_urgent.swap(false, Ordering::AcqRel);
+    // The writers may have emptied the record of tags by themselves meanwhile.
+    let is_urgent = was_hurried && engine.validity.tags.is_full();
     if is_urgent || (state.is_due(|| engine.now()) && *state.paused_until.lock() <= began) {
         engine.sweep();
+        // So the sweeper spends at most a twentieth of a core on one cache.
         *state.paused_until.lock() = Instant::now() + 20 * began.elapsed();
     }
 }

@@ -43,15 +43,17 @@ impl TagPass {
     fn step(&mut self, engine: &Engine, check: Visitor<'_>) -> bool {
         match &mut self.stage {
             Stage::Checking(cursor) => {
-                if !engine.memory.visit_step(cursor, check) {
+                let has_more_entries = engine.memory.visit_step(cursor, check);
+                if !has_more_entries {
                     engine.validity.tags.raise_limit(engine.memory.len());
                     self.stage = Stage::Forgetting(0);
                 }
                 true
             }
             Stage::Forgetting(shard) => {
+                let has_more_shards = engine.validity.tags.forget_until(*shard, self.until);
                 *shard += 1;
-                engine.validity.tags.forget_until(*shard - 1, self.until)
+                has_more_shards
             }
         }
     }
@@ -71,7 +73,12 @@ impl Engine {
         if fill == Fill::Overflowing && shared.is_none() {
             *shared = Some(TagPass::begin(self));
         }
-        shared.take_if(|pass| !pass.step(self, &mut |_, entry| _ = self.validity.is_valid(entry)));
+        let Some(pass) = shared.as_mut() else { return };
+        // An entry remembers the answer of `is_valid`, so it needs the record no longer.
+        let has_next_step = pass.step(self, &mut |_, entry| _ = self.validity.is_valid(entry));
+        if !has_next_step {
+            *shared = None;
+        }
     }
 }
 
