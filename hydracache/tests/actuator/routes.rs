@@ -4,7 +4,8 @@ use std::collections::HashMap;
 
 use axum::body::Body;
 use axum::http::{Method, StatusCode};
-use hydracache::HydraCacheEntity;
+use hydracache::actuator::HydraCacheActuator;
+use hydracache::{HydraCacheEntity, HydraCacheRegistry};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
@@ -140,4 +141,12 @@ async fn wrong_parameters_of_writes_change_nothing() {
             assert_eq!(client.get("/caches/main/stats").await["flushes"], 0);
         })
         .await;
+}
+
+#[tokio::test]
+async fn a_registry_without_caches_has_reports() {
+    let client = Client::of(HydraCacheActuator::new(HydraCacheRegistry::new()));
+    for path in ["", "/functions", "/health", "/metrics"] {
+        assert_eq!(client.get_text(path).await.0, StatusCode::OK, "{path}");
+    }
 }

@@ -172,8 +172,7 @@ impl Insight {
     pub fn functions(&self) -> FunctionsReport {
         let reports: Vec<_> = (0..self.subjects.len()).filter_map(|at| self.row(at)).collect();
         let window = Window::sum(reports.iter().map(|(report, _)| &report.window));
-        // Without any report, the window of any row gives the length and the steps.
-        let window = window.unwrap_or_else(|| self.window(0).0);
+        let window = window.unwrap_or_else(|| self.history.lock().empty_window(self.elapsed()));
         let since_start = reports.iter().fold(Totals::default(), |sum, (_, totals)| sum.plus(totals));
         let savings: Vec<_> = reports.iter().map(|(report, _)| report.savings).collect();
         let writes = self.recent_writes();

@@ -86,10 +86,19 @@ impl History {
 
     /// The window of a row that ends now, with its present totals.
     pub(crate) fn window(&self, row: usize, at: Duration, now: &Totals) -> Window {
+        self.window_of(&|index| self.snapshot(row, index), at, now)
+    }
+
+    /// A window in which nothing has happened. A registry without caches has no row to take it from.
+    pub(crate) fn empty_window(&self, at: Duration) -> Window {
+        self.window_of(&|_| Totals::default(), at, &Totals::default())
+    }
+
+    fn window_of(&self, snapshot: &dyn Fn(usize) -> Totals, at: Duration, now: &Totals) -> Window {
         let mut steps: Vec<_> = (1..self.times.len())
             .map(|end| {
                 let length = self.times[end].saturating_sub(self.times[end - 1]);
-                (length, self.snapshot(row, end).since(&self.snapshot(row, end - 1)))
+                (length, snapshot(end).since(&snapshot(end - 1)))
             })
             .collect();
         // The step that has begun counts only when it is long enough for a reliable rate, or if there is no
@@ -97,10 +106,10 @@ impl History {
         let last = self.times.len() - 1;
         let begun = at.saturating_sub(self.times[last]);
         if steps.is_empty() || begun >= self.step / 2 {
-            steps.push((begun.max(self.step / 5), now.since(&self.snapshot(row, last))));
+            steps.push((begun.max(self.step / 5), now.since(&snapshot(last))));
         }
         let first = self.times.front().copied().unwrap_or_default();
-        let totals = now.since(&self.snapshot(row, 0));
+        let totals = now.since(&snapshot(0));
         Window { length: at.saturating_sub(first), totals, step: self.step, steps }
     }
 }
