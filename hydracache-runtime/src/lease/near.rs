@@ -144,15 +144,10 @@ impl Near {
         write: impl Future<Output = ()>,
     ) -> impl Future<Output = ()> {
         // The flag is set before the future runs, because a reader may come before its first poll.
-        if let Some(near) = &near {
-            near.is_being_stored.store(true, Ordering::Release);
-        }
+        let being_stored = near.map(BeingStored::begin);
         async move {
             write.await;
-            // With `Release`, a reader that stops waiting also sees the markers that the write has set.
-            if let Some(near) = &near {
-                near.is_being_stored.store(false, Ordering::Release);
-            }
+            drop(being_stored);
         }
     }
 
@@ -213,5 +208,37 @@ impl Near {
     /// The memory that this takes, with its markers.
     pub(crate) fn bytes(&self) -> usize {
         size_of::<Self>() + self.markers.get().map_or(0, |markers| size_of_val(markers.all()))
+    }
+}
+
+/// Lets readers expect the markers of a copy. A write that panics or is dropped must end that too, or each
+/// reader would wait in vain for the timeout of the tier.
+struct BeingStored(Arc<Near>);
+
+impl BeingStored {
+    fn begin(near: Arc<Near>) -> Self {
+        near.is_being_stored.store(true, Ordering::Release);
+        Self(near)
+    }
+}
+
+impl Drop for BeingStored {
+    fn drop(&mut self) {
+        // With `Release`, a reader that stops waiting also sees the markers that the write has set.
+        self.0.is_being_stored.store(false, Ordering::Release);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn nobody_waits_for_the_markers_of_a_write_that_was_dropped() {
+        let near = Arc::new(Near::new(Tick::NEVER, 0, &Arc::default()));
+        let write = Near::storing(Some(Arc::clone(&near)), std::future::pending());
+        assert!(near.expects_markers());
+        drop(write);
+        assert!(!near.expects_markers());
     }
 }
