@@ -63,6 +63,23 @@ fn timed(cache: hydracache::LocalBuilder, test: impl FnOnce(&dyn Fn(Duration))) 
     runtime_over(cache.clone()).sync_scope(|| test(&pass));
 }
 
+#[cached(cache = own, skip(row), tags = ["bio:1"])]
+fn bio_in(own: &HydraCache, row: u32) -> u32 {
+    row
+}
+
+#[test]
+fn an_abandoned_write_reaches_a_cache_that_was_first_used_while_it_ran() {
+    timed(HydraCache::local(), |_| {
+        let own = HydraCache::local().build();
+        let mut write = Box::pin(by_tag());
+        assert!(write.as_mut().now_or_never().is_none());
+        bio_in(&own, 1);
+        drop(write);
+        assert_eq!((bio_in(&own, 1), bio_in(&own, 2)), (1, 2), "the write has committed between the two");
+    });
+}
+
 #[test]
 fn nothing_is_cached_while_an_abandoned_write_may_still_commit() {
     let writes: [fn(); 5] = [
