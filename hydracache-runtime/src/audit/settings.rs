@@ -103,11 +103,9 @@ impl FromStr for Audit {
             ("dryrun", _) => Ok(Self::dry_run()),
             (_, Some(percent @ 0.0..=100.0)) => Ok(Self::one_in((100.0 / percent).round() as u32)),
             _ => {
-                let known = "`off`, `test`, `test-hits`, `dry-run`, or a share of the hits such as `0.1%`";
-                Err(Error::new(
-                    ErrorKind::Configuration,
-                    format!("`{}` is no kind of audit; use {known}", preview(text)),
-                ))
+                let fix = "use `off`, `test`, `test-hits`, `dry-run`, or a share of the hits such as `0.1%`";
+                let what = format!("`{}` is no kind of audit", preview(text));
+                Err(Error::with_fix(ErrorKind::Configuration, &what, fix))
             }
         }
     }

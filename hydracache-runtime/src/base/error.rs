@@ -3,9 +3,13 @@
 use std::any::Any;
 use std::error::Error as StdError;
 use std::fmt;
+use std::num::NonZeroUsize;
 use std::sync::Arc;
 
 use crate::base::time::position::CachePosition;
+
+/// What stands between a mistake and its fix in a message.
+pub(crate) const BEFORE_FIX: &str = "; ";
 
 /// A load error that waiting callers share.
 pub(crate) type SharedError = Arc<dyn Any + Send + Sync>;
@@ -80,6 +84,8 @@ pub struct Error(Arc<Inner>);
 struct Inner {
     kind: ErrorKind,
     message: String,
+    /// Where the fix begins in `message`, if the error was made by [`Error::with_fix`].
+    fix_at: Option<NonZeroUsize>,
     load: Option<LoadError>,
     position: Option<CachePosition>,
     /// The cause, if the error does not come from a loader.
@@ -94,7 +100,32 @@ pub type CacheResult<T> = Result<T, Error>;
 
 impl Error {
     pub(crate) fn new(kind: ErrorKind, message: impl Into<String>) -> Self {
-        Self(Arc::new(Inner { kind, message: message.into(), load: None, position: None, cause: None }))
+        Self(Arc::new(Inner {
+            kind,
+            message: message.into(),
+            fix_at: None,
+            load: None,
+            position: None,
+            cause: None,
+        }))
+    }
+
+    /// An error whose message says what is wrong, and then how to fix it. Use it for a mistake in a setting,
+    /// because the list of problems shows the two parts apart.
+    #[cold]
+    pub(crate) fn with_fix(kind: ErrorKind, what: &str, fix: &str) -> Self {
+        let message = format!("{what}{BEFORE_FIX}{fix}");
+        let fix_at = NonZeroUsize::new(what.len() + BEFORE_FIX.len());
+        Self(Arc::new(Inner { kind, message, fix_at, load: None, position: None, cause: None }))
+    }
+
+    /// The two parts that [`with_fix`](Self::with_fix) was given. Any other error has only the first.
+    pub(crate) fn what_and_fix(&self) -> (&str, Option<&str>) {
+        let message = &self.0.message;
+        match self.0.fix_at {
+            Some(at) => (&message[..at.get() - BEFORE_FIX.len()], Some(&message[at.get()..])),
+            None => (message, None),
+        }
     }
 
     pub(crate) fn load(key: &str, source: Box<dyn StdError + Send + Sync>) -> Self {
@@ -127,6 +158,7 @@ impl Error {
         Self(Arc::new(Inner {
             kind: ErrorKind::Load,
             message,
+            fix_at: None,
             load: Some(load),
             position: None,
             cause: None,
@@ -145,7 +177,14 @@ impl Error {
             "invalidated in this process, but other processes may not know of it yet ({position}): {cause}"
         );
         let kind = ErrorKind::NotConfirmed;
-        Self(Arc::new(Inner { kind, message, load: None, position: Some(position), cause: None }))
+        Self(Arc::new(Inner {
+            kind,
+            message,
+            fix_at: None,
+            load: None,
+            position: Some(position),
+            cause: None,
+        }))
     }
 
     /// Adds the key to the message.
@@ -173,7 +212,7 @@ impl Error {
     pub fn caused_by(message: impl Into<String>, cause: impl Into<Box<dyn StdError + Send + Sync>>) -> Self {
         let message = message.into();
         let cause = Some(Arc::from(cause.into()));
-        Self(Arc::new(Inner { kind: ErrorKind::Backend, message, load: None, position: None, cause }))
+        Self(Arc::new(Inner { kind: ErrorKind::Backend, message, fix_at: None, load: None, position: None, cause }))
     }
 
     /// The category of the error.
