@@ -9,7 +9,7 @@ use std::panic::Location;
 use std::sync::{LazyLock, Mutex, PoisonError};
 
 use hydracache_runtime::CacheValue;
-use hydracache_runtime::db_support::{ProblemKind, cache_id, problems_of};
+use hydracache_runtime::db_support::{ProblemKind, cache_id, problems_of, report};
 
 use super::read::CacheRead;
 use crate::cache::DbCache;
@@ -64,10 +64,9 @@ impl<V: CacheValue> CacheRead<V> {
         let mut statements = STATEMENTS.lock().unwrap_or_else(PoisonError::into_inner);
         let warning = statements.record(cache_id(self.view.cache()), key, sql, at);
         drop(statements);
-        if let Some(why) = warning
-            && let Some(problem) = problems_of(self.view.cache()).add(ProblemKind::TwoStatements, &why, &why)
-        {
-            tracing::warn!("{problem}");
+        if let Some(why) = warning {
+            // The text is also the subject, so that each pair of statements is a problem of its own.
+            report!(problems_of(self.view.cache()), ProblemKind::TwoStatements, &why, "{why}");
         }
     }
 

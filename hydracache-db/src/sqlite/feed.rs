@@ -4,7 +4,7 @@ use std::fmt;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use ::sqlx::SqliteConnection;
-use hydracache_runtime::db_support::{ProblemKind, problems_of};
+use hydracache_runtime::db_support::{ProblemKind, problems_of, report};
 use tokio::sync::{mpsc, oneshot};
 use tokio::task::JoinHandle;
 
@@ -32,12 +32,13 @@ struct Shared {
 impl Shared {
     fn committed(&self, reported: Reported) {
         if reported.lacks_former_ids() {
-            let why = "it was attached before a watched table was created";
             for table in &*self.tables {
-                if let Some(problem) = problems_of(table.db.cache()).add(ProblemKind::AttachedEarly, "", &why)
-                {
-                    tracing::warn!("{problem}");
-                }
+                report!(
+                    problems_of(table.db.cache()),
+                    ProblemKind::AttachedEarly,
+                    "",
+                    "it was attached before a watched table was created"
+                );
             }
         }
         if let Some(changes) = reported.into_changes() {

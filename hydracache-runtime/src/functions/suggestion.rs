@@ -1,29 +1,27 @@
 //! Suggestions for misspelled names in error messages.
 
-/// `; did you mean ..?` with the closest known name, or nothing if none is close.
-pub(super) fn did_you_mean<'a>(name: &str, mut known: impl Iterator<Item = &'a str>) -> String {
+/// The fix for an unknown name: "did you mean ..?" with the closest known name. `None` if none is close.
+pub(super) fn did_you_mean<'a>(name: &str, mut known: impl Iterator<Item = &'a str>) -> Option<String> {
     suggest(name, &mut known)
 }
 
-/// Not generic, so that a program has it only once.
+/// The work of [`did_you_mean`]. It is not generic, so that a program has it only once.
 #[inline(never)]
-fn suggest(name: &str, known: &mut dyn Iterator<Item = &str>) -> String {
-    let closest = known.map(|known| (strsim::levenshtein(name, known), known)).min();
-    match closest {
+fn suggest(name: &str, known: &mut dyn Iterator<Item = &str>) -> Option<String> {
+    let (distance, closest) = known.map(|known| (strsim::levenshtein(name, known), known)).min()?;
+    if name == "disabled" && closest == "enabled" {
         // With only the name corrected, the setting would do the opposite.
-        Some((_, "enabled")) if name == "disabled" => {
-            "; to switch caching off, set `enabled` to `false`".to_owned()
-        }
-        Some((distance, known)) if distance <= 1 + name.len() / 4 => format!("; did you mean `{known}`?"),
-        _ => String::new(),
+        return Some("to switch caching off, set `enabled` to `false`".to_owned());
     }
+    let is_close = distance <= 1 + name.len() / 4;
+    if is_close { Some(format!("did you mean `{closest}`?")) } else { None }
 }
 
 #[cfg(test)]
 mod tests {
     #[test]
     fn the_advice_for_disabled_names_the_opposite_value() {
-        let advice = super::did_you_mean("disabled", ["ttl", "enabled"].into_iter());
+        let advice = super::did_you_mean("disabled", ["ttl", "enabled"].into_iter()).unwrap();
         assert!(advice.ends_with("set `enabled` to `false`"), "{advice}");
     }
 }

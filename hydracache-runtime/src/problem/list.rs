@@ -3,6 +3,7 @@
 use std::fmt::Display;
 
 use super::case::Problem;
+use super::finding::{Finding, finding};
 use super::kinds::ProblemKind;
 use crate::base::sync::PlainMutex;
 
@@ -22,25 +23,31 @@ impl Problems {
     /// formatted.
     #[cold]
     pub fn add(&self, kind: ProblemKind, subject: &str, why: &dyn Display) -> Option<Problem> {
-        self.insert(kind, &|known| known.subject == subject, &|| Problem::new(kind, subject, why.to_string()))
+        self.insert(kind, &|known| known.subject == subject, &|| {
+            Problem::new(kind, subject, finding!("{why}"))
+        })
     }
 
-    /// The same for each different message. A message may end with a semicolon and its own fix.
+    /// Remembers each different finding, also several for one subject. Returns a new one for the log.
     #[cold]
-    pub fn add_message(&self, kind: ProblemKind, subject: &str, message: &str) -> Option<Problem> {
-        let new = Problem::of_message(kind, subject, message);
+    pub(crate) fn add_finding(&self, kind: ProblemKind, subject: &str, finding: &Finding) -> Option<Problem> {
+        let new = Problem::new(kind, subject, finding.clone());
         self.insert(kind, &|known| *known == new, &|| new.clone())
     }
 
+    /// Adds the problem that `new` makes, and returns it. Returns `None` without calling `new` if the list
+    /// has the same problem, or has no room for another one of the kind.
     fn insert(
         &self,
         kind: ProblemKind,
         is_same: &dyn Fn(&Problem) -> bool,
         new: &dyn Fn() -> Problem,
     ) -> Option<Problem> {
+        // One lock covers the search and the push, so that only one of two threads logs a problem.
         let mut all = self.0.lock();
-        let of_kind = || all.iter().filter(|known| known.kind == kind);
-        if of_kind().any(is_same) || of_kind().count() == MOST_OF_A_KIND {
+        let of_kind = all.iter().filter(|known| known.kind == kind);
+        let is_known = of_kind.clone().any(is_same);
+        if is_known || of_kind.count() == MOST_OF_A_KIND {
             return None;
         }
         all.push(new());

@@ -11,12 +11,22 @@
 //! | the process | `report!(OF_PROCESS, ..)` |
 //!
 //! A passing event, such as a lost connection, is only a log line.
+//!
+//! | file | contains |
+//! |---|---|
+//! | `kinds.rs` | what all cases of a kind have in common: name, harm, effect and general fix |
+//! | `finding.rs` | the cause of one case, and its own fix |
+//! | `case.rs` | a problem: a kind, a subject and a finding |
+//! | `list.rs` | the problems of one owner |
 
 mod case;
+mod finding;
 mod kinds;
 mod list;
 
 pub use case::Problem;
+pub use finding::Finding;
+pub(crate) use finding::finding;
 pub(crate) use kinds::Harm;
 pub use kinds::ProblemKind;
 pub use list::Problems;
@@ -26,10 +36,19 @@ pub(crate) static OF_PROCESS: Problems = Problems::new();
 
 /// Adds a problem to a list, and logs it if it is new. As a macro, it logs under the module of the detector.
 ///
-/// With a format string it calls [`Problems::add`], and with `message = ..` [`Problems::add_message`].
-macro_rules! report {
-    (target: $target:expr, $list:expr, $kind:expr, $subject:expr, message = $message:expr $(,)?) => {
-        if let Some(problem) = $list.add_message($kind, $subject, $message) {
+/// The list, the kind and the subject come first. Then comes one of these:
+///
+/// | last argument | what counts as new | fix |
+/// |---|---|---|
+/// | a format string with the cause | the first case of the kind for the subject | that of the kind |
+/// | `finding = ..` | each different finding | that of the finding, or else of the kind |
+///
+/// Before the list, `target: ..` replaces the target of the log line, and `field: name = ..` adds a field.
+#[doc(hidden)]
+#[macro_export]
+macro_rules! __report_problem {
+    (target: $target:expr, $list:expr, $kind:expr, $subject:expr, finding = $finding:expr $(,)?) => {
+        if let Some(problem) = $list.add_finding($kind, $subject, $finding) {
             tracing::warn!(target: $target, "{problem}");
         }
     };
@@ -38,8 +57,20 @@ macro_rules! report {
             tracing::warn!(target: $target, "{problem}");
         }
     };
-    ($list:expr, $($rest:tt)+) => {
-        $crate::problem::report!(target: module_path!(), $list, $($rest)+)
+    (field: $name:ident = $value:expr, $list:expr, $kind:expr, $subject:expr, $($why:tt)+) => {
+        if let Some(problem) = $list.add($kind, $subject, &format_args!($($why)+)) {
+            tracing::warn!($name = $value, "{problem}");
+        }
+    };
+    ($list:expr, $kind:expr, $subject:expr, finding = $finding:expr $(,)?) => {
+        if let Some(problem) = $list.add_finding($kind, $subject, $finding) {
+            tracing::warn!("{problem}");
+        }
+    };
+    ($list:expr, $kind:expr, $subject:expr, $($why:tt)+) => {
+        if let Some(problem) = $list.add($kind, $subject, &format_args!($($why)+)) {
+            tracing::warn!("{problem}");
+        }
     };
 }
-pub(crate) use report;
+pub use __report_problem as report;

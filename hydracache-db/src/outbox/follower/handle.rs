@@ -2,7 +2,7 @@
 
 use std::sync::{Arc, Mutex, PoisonError};
 
-use hydracache_runtime::db_support::{ProblemKind, problems_of};
+use hydracache_runtime::db_support::{ProblemKind, problems_of, report};
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
 
@@ -146,11 +146,14 @@ impl Drop for FollowerHandle {
         if self.is_stopping {
             return;
         }
-        let why = "the handle of an outbox follower was dropped";
         for cache in self.targets.caches() {
-            if let Some(problem) = problems_of(cache).add(ProblemKind::DroppedFollower, "", &why) {
-                tracing::warn!(cache = cache.name(), "{problem}");
-            }
+            report!(
+                field: cache = cache.name(),
+                problems_of(cache),
+                ProblemKind::DroppedFollower,
+                "",
+                "the handle of an outbox follower was dropped"
+            );
         }
     }
 }

@@ -81,8 +81,8 @@ impl Suspect {
             None => {}
             Some(true) => self.withdraw(),
             Some(false) => {
-                for Gap { kind, message } in &self.gaps {
-                    report!(self.cache.engine.problems(), *kind, self.site.name(), message = message);
+                for Gap { kind, finding } in &self.gaps {
+                    report!(self.cache.engine.problems(), *kind, self.site.name(), finding = finding);
                 }
             }
         }

@@ -9,7 +9,7 @@ use crate::functions::descriptors::tag_template::TagTemplate;
 use crate::functions::entity::EntityDescriptor;
 use crate::functions::entity::shown::ShownField;
 use crate::functions::registry::submitted;
-use crate::problem::ProblemKind;
+use crate::problem::{Finding, ProblemKind, finding};
 
 /// A tag that the triggers of a table invalidate.
 #[derive(Debug, PartialEq, Eq)]
@@ -24,8 +24,7 @@ pub struct ReportedTag {
 #[derive(Debug, PartialEq)]
 pub(in crate::functions) struct Gap {
     pub(in crate::functions) kind: ProblemKind,
-    /// The cause, a semicolon and the fix.
-    pub(in crate::functions) message: String,
+    pub(in crate::functions) finding: Finding,
 }
 
 /// An entity whose table has its triggers.
@@ -87,15 +86,14 @@ impl<'a> Feed<'a> {
         let (write, target) = of_table.find_map(|write| {
             Some((write, write.targets().iter().find(|target| submitted::means(write, target, site))?))
         })?;
-        let message = format!(
-            "{site} is invalidated by `{target}` of {write}, but not by the triggers of `{}`; state `{}:*` in the \
-             `tags` of `{}`, or `{}` if it depends on one row",
-            followed.table,
-            followed.entity.entity(),
-            site.function(),
-            followed.row_tag,
+        let Followed { table, row_tag, .. } = followed;
+        let entity = followed.entity.entity();
+        let function = site.function();
+        let finding = finding!(
+            "{site} is invalidated by `{target}` of {write}, but not by the triggers of `{table}`",
+            fix = "state `{entity}:*` in the `tags` of `{function}`, or `{row_tag}` if it depends on one row"
         );
-        Some(Gap { kind: ProblemKind::FeedMissesFunction, message })
+        Some(Gap { kind: ProblemKind::FeedMissesFunction, finding })
     }
 
     /// Whether an attribute of the same function names a row of the table, or its collection.
@@ -145,13 +143,13 @@ impl<'a> Followed<'a> {
     }
 
     fn gap_of_tag(&self, tag: &str, who_needs: &str) -> Gap {
-        let message = format!(
-            "{who_needs} the tag `{tag}` of `{name}`, but the triggers of `{}` do not report it; install \
-             `triggers::<{name}>()?.with_tag({tag:?})?`, with the names of the columns in the braces",
-            self.table,
-            name = self.entity.type_name(),
+        let table = self.table;
+        let name = self.entity.type_name();
+        let finding = finding!(
+            "{who_needs} the tag `{tag}` of `{name}`, but the triggers of `{table}` do not report it",
+            fix = "install `triggers::<{name}>()?.with_tag({tag:?})?`, with the names of the columns in the braces"
         );
-        Gap { kind: ProblemKind::FeedMissesTag, message }
+        Gap { kind: ProblemKind::FeedMissesTag, finding }
     }
 }
 

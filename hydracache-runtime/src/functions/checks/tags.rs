@@ -8,13 +8,14 @@ use crate::functions::registry::submitted;
 use crate::functions::suggestion::did_you_mean;
 use crate::key::tag::implied::Implied;
 use crate::key::tag::shorthand;
+use crate::problem::{Finding, finding};
 
 /// The problems with tags that `#[invalidates]` names and nothing carries, each after the name of its write.
 /// `manual` are tags of code without attributes.
 ///
 /// Only tags that are similar to a known one are reported if others may exist: if an expression creates tags,
 /// or if the tags of other processes are invalidated over a bus (`has_bus`).
-pub(in crate::functions) fn problems(manual: &[String], has_bus: bool) -> Vec<(&'static str, String)> {
+pub(in crate::functions) fn problems(manual: &[String], has_bus: bool) -> Vec<(&'static str, Finding)> {
     let mut written = Vec::new();
     let mut carried = Vec::new();
     for site in submitted::functions() {
@@ -48,13 +49,14 @@ pub(in crate::functions) fn problems(manual: &[String], has_bus: bool) -> Vec<(&
                 continue;
             }
             let suggestion = did_you_mean(tag, written.iter().map(String::as_str));
-            if may_exist && suggestion.is_empty() {
+            if may_exist && suggestion.is_none() {
                 continue;
             }
-            let suggestion = suggestion.strip_prefix("; ").map(|it| format!(" ({it})")).unwrap_or_default();
-            let problem = format!(
-                "{invalidator} invalidates the tag `{tag}`, but nothing carries it{suggestion}; correct the tag, or add \
-                 `.expect_tag(\"{tag}\")` to the runtime builder if code without attributes uses it"
+            let suggestion = suggestion.map(|text| format!(" ({text})")).unwrap_or_default();
+            let problem = finding!(
+                "{invalidator} invalidates the tag `{tag}`, but nothing carries it{suggestion}",
+                fix = "correct the tag, or add `.expect_tag(\"{tag}\")` to the runtime builder if code without \
+                       attributes uses it"
             );
             problems.push((invalidator.function(), problem));
         }

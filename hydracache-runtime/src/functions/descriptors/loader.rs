@@ -14,6 +14,7 @@ use crate::base::error::{CacheResult, Error, ErrorKind};
 use crate::functions::descriptors::call_site::CallSite;
 use crate::functions::registry::submitted::sorted;
 use crate::functions::runtime::Runtime;
+use crate::problem::{Finding, finding};
 use crate::sharing::cluster::PeerValue;
 
 /// The future of a load that was started by name.
@@ -110,10 +111,10 @@ impl Loader {
         (self.begin)(runtime, arguments)
     }
 
-    /// A message for each instance that is not provided.
-    pub(in crate::functions) fn missing(&self, runtime: &Runtime) -> impl Iterator<Item = String> {
+    /// A finding for each instance that is not provided.
+    pub(in crate::functions) fn missing(&self, runtime: &Runtime) -> impl Iterator<Item = Finding> {
         let needs = self.needs.iter().filter(|need| !runtime.provides((need.id)()));
-        needs.map(|need| not_provided(self.site, (need.name)()))
+        needs.map(|need| missing_instance(self.site, (need.name)()))
     }
 }
 
@@ -127,10 +128,16 @@ impl fmt::Debug for Loader {
     }
 }
 
-pub(crate) fn not_provided(site: &CallSite, what: &str) -> String {
-    format!(
-        "the loader {site} needs an instance of `{what}`; add `.provide(Arc::new(..))` with one to the runtime builder"
+fn missing_instance(site: &CallSite, what: &str) -> Finding {
+    finding!(
+        "the loader {site} needs an instance of `{what}`",
+        fix = "add `.provide(Arc::new(..))` with one to the runtime builder"
     )
+}
+
+/// The message for a call of a loader whose runtime has no instance of the type `what`.
+pub(crate) fn not_provided(site: &CallSite, what: &str) -> String {
+    missing_instance(site, what).to_string()
 }
 
 /// Serializes arguments or a value (with postcard).

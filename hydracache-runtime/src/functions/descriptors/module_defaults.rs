@@ -8,6 +8,7 @@ use std::sync::LazyLock;
 use std::time::Duration;
 
 use crate::base::sort::sort_by_key;
+use crate::problem::{Finding, finding};
 
 /// The defaults of one module, as `cached_defaults!` registers them.
 #[doc(hidden)]
@@ -61,11 +62,13 @@ fn contains(outer: &str, inner: &str) -> bool {
 }
 
 /// The problems with modules that have several `cached_defaults!`.
-pub(in crate::functions) fn problems() -> impl Iterator<Item = String> {
+pub(in crate::functions) fn problems() -> impl Iterator<Item = Finding> {
     ALL.windows(2).filter(|pair| pair[0].module == pair[1].module).map(|pair| {
-        format!(
-            "the module `{}` has two `cached_defaults!`, at {}:{} and at {}:{}; remove one",
-            pair[0].module, pair[0].file, pair[0].line, pair[1].file, pair[1].line
+        let ModuleDefaults { module, file, line, .. } = pair[0];
+        let ModuleDefaults { file: other_file, line: other_line, .. } = pair[1];
+        finding!(
+            "the module `{module}` has two `cached_defaults!`, at {file}:{line} and at {other_file}:{other_line}",
+            fix = "remove one"
         )
     })
 }

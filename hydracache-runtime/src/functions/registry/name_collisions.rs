@@ -11,6 +11,7 @@ use xxhash_rust::xxh3::xxh3_64;
 
 use crate::functions::descriptors::call_site::CallSite;
 use crate::key::{PRIVATE_LABEL, escape_into};
+use crate::problem::{Finding, finding};
 
 /// Sets the prefixes of the keys. `functions` is sorted by name and version.
 pub(in crate::functions) fn set_prefixes(functions: &[&'static CallSite]) {
@@ -67,7 +68,7 @@ fn shared_labels(group: &[&'static CallSite]) -> Vec<Option<String>> {
 
 /// The problems of unrelated functions of one package with the same `name`, which is usually a copied
 /// attribute.
-pub(in crate::functions) fn problems(functions: &[&'static CallSite]) -> impl Iterator<Item = String> {
+pub(in crate::functions) fn problems(functions: &[&'static CallSite]) -> impl Iterator<Item = Finding> {
     let is_copied = |pair: &&[&'static CallSite]| {
         let (one, other) = (&pair[0].facts, &pair[1].facts);
         (one.package, one.package_version) == (other.package, other.package_version)
@@ -75,9 +76,11 @@ pub(in crate::functions) fn problems(functions: &[&'static CallSite]) -> impl It
             && (one.file, one.line) != (other.file, other.line)
     };
     groups(functions).flat_map(|group| group.windows(2)).filter(is_copied).map(|pair| {
-        format!(
-            "two functions have the same name: {} and {}; give one of them another `name`",
-            pair[0], pair[1]
+        let one = pair[0];
+        let other = pair[1];
+        finding!(
+            "two functions have the same name: {one} and {other}",
+            fix = "give one of them another `name`"
         )
     })
 }

@@ -23,7 +23,7 @@ use crate::key::{
     CacheKeyBuilder, KeyBuf, register_definitions, register_memory_only, register_type_marks,
     register_versions,
 };
-use crate::problem::{ProblemKind, Problems, report};
+use crate::problem::{Finding, ProblemKind, Problems, finding, report};
 
 /// The registration of one annotated function.
 #[doc(hidden)]
@@ -278,12 +278,14 @@ pub(in crate::functions) fn knows_package(package: &str) -> bool {
 pub(in crate::functions) fn problems(
     cache_of: impl Fn(&CallSite) -> Option<HydraCache>,
     names: &[&str],
-) -> Vec<String> {
+) -> Vec<Finding> {
     let mut problems: Vec<_> = module_defaults::problems().collect();
     problems.extend(name_collisions::problems(&FUNCTIONS));
     for site in FUNCTIONS.iter().copied() {
         if site.name().is_empty() {
-            problems.push(format!("the function at {}:{} has an empty `name`", site.file(), site.line()));
+            let file = site.file();
+            let line = site.line();
+            problems.push(finding!("the function at {file}:{line} has an empty `name`"));
         }
         if cache_of(site).is_none() {
             problems.extend(unknown_cache(site, names));
@@ -297,7 +299,7 @@ pub(in crate::functions) fn missing_weight(
     site: &CallSite,
     size: &OwnSize,
     cache: Option<&HydraCache>,
-) -> Option<String> {
+) -> Option<Finding> {
     if !site.says_memory_only() || site.has_weight() {
         return None;
     }
@@ -305,21 +307,22 @@ pub(in crate::functions) fn missing_weight(
         Some(is_in_bytes) => is_in_bytes.then(|| "it".to_owned())?,
         None => format!("its cache `{}`", cache.filter(|cache| cache.engine.config().in_bytes)?.name()),
     };
-    Some(format!(
-        "{site} is `memory_only`, but {bounded} is bounded in bytes and cannot measure the values; add a `weight` \
-         to the attribute"
+    Some(finding!(
+        "{site} is `memory_only`, but {bounded} is bounded in bytes and cannot measure the values",
+        fix = "add a `weight` to the attribute"
     ))
 }
 
 /// The problem of a function whose named cache does not exist.
-fn unknown_cache(site: &CallSite, names: &[&str]) -> Option<String> {
+fn unknown_cache(site: &CallSite, names: &[&str]) -> Option<Finding> {
     let CacheChoice::Named(name) = site.cache() else { return None };
     let known = match names {
         [] => "the runtime has no named caches".to_owned(),
         names => format!("the runtime only has {}", names.join(", ")),
     };
-    Some(format!(
-        "{site} uses the cache `{name}`, but {known}; add `.named(\"{name}\", cache)` to the runtime builder"
+    Some(finding!(
+        "{site} uses the cache `{name}`, but {known}",
+        fix = "add `.named(\"{name}\", cache)` to the runtime builder"
     ))
 }
 

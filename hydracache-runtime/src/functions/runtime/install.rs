@@ -5,6 +5,7 @@ use std::panic::Location;
 use crate::base::error::{Error, ErrorKind};
 use crate::functions::descriptors::loader::loaders;
 use crate::functions::runtime::{INSTALLED, Installed, Runtime, RuntimeBuilder, refuse};
+use crate::problem::Finding;
 
 impl RuntimeBuilder {
     /// Builds the runtime and makes it the runtime of this process. Call it once, at start-up.
@@ -46,6 +47,6 @@ impl RuntimeBuilder {
 }
 
 /// The problems with instances that loaders need but the runtime does not have.
-fn missing_instances(runtime: &Runtime) -> impl Iterator<Item = String> {
+fn missing_instances(runtime: &Runtime) -> impl Iterator<Item = Finding> {
     loaders().iter().flat_map(|loader| loader.missing(runtime))
 }

@@ -8,7 +8,7 @@ use tracing::subscriber::NoSubscriber;
 use super::Runtime;
 use crate::event::Counters;
 use crate::observe::without_secrets;
-use crate::problem::{Harm, OF_PROCESS, Problem, Problems};
+use crate::problem::{Finding, Harm, OF_PROCESS, Problem, Problems};
 use crate::sharing::tier_protocol::{tier_limitations, tier_problems};
 
 impl Runtime {
@@ -62,11 +62,11 @@ fn named(name: &str, counters: &Counters) -> impl Iterator<Item = (Harm, String)
 }
 
 /// Tells a developer who has no log what `install` would have refused.
-pub(super) fn print_without_log(refusals: &[String]) {
+pub(super) fn print_without_log(refusals: &[Finding]) {
     if cfg!(debug_assertions) && tracing::dispatcher::get_default(tracing::Dispatch::is::<NoSubscriber>) {
         for refusal in refusals {
             // `eprintln!` would panic on a closed pipe.
-            _ = writeln!(std::io::stderr(), "hydracache: {}", without_secrets(refusal));
+            _ = writeln!(std::io::stderr(), "hydracache: {}", without_secrets(&refusal.to_string()));
         }
     }
 }

@@ -16,6 +16,7 @@ static ENABLED_BY_ENVIRONMENT: LazyLock<bool> = LazyLock::new(|| {
     let mut problems = Vec::new();
     let is_enabled = HydraCacheConfig::from_environment().is_enabled(&mut problems);
     if !is_enabled {
+        let problems: Vec<_> = problems.iter().map(ToString::to_string).collect();
         tracing::warn!(target: "hydracache_runtime::functions::process_caches", ?problems, "the environment switches all caching off");
     }
     is_enabled

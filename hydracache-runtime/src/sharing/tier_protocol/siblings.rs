@@ -6,7 +6,7 @@ use xxhash_rust::xxh3::xxh3_64;
 
 use super::SecondTier;
 use crate::key::definitions::Declared;
-use crate::problem::{ProblemKind, Problems, report};
+use crate::problem::{ProblemKind, Problems, finding, report};
 
 /// The log filters of users name this.
 const LOG_TARGET: &str = "hydracache_runtime::sharing::second_tier::siblings";
@@ -48,10 +48,11 @@ impl SecondTier {
         let needs_label = !name.is_empty() && (has_siblings || self.names.are_default());
         let label = if needs_label { xxh3_64(name.as_bytes()) } else { 0 };
         if self.role.set(Role { label, has_siblings }).is_ok() && needs_label && has_siblings {
-            let message = format!(
-                "the cache `{name}` has the same `name` as another one on its second tier; add `.name({name:?})` to its builder"
+            let finding = finding!(
+                "the cache `{name}` has the same `name` as another one on its second tier",
+                fix = "add `.name({name:?})` to its builder"
             );
-            report!(target: LOG_TARGET, problems, ProblemKind::SameCacheName, name, message = &message);
+            report!(target: LOG_TARGET, problems, ProblemKind::SameCacheName, name, finding = &finding);
         }
     }
 

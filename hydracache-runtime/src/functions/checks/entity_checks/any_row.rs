@@ -7,14 +7,14 @@ use crate::functions::descriptors::tag_template::TagTemplate;
 use crate::functions::entity::EntityDescriptor;
 use crate::functions::registry::submitted;
 use crate::functions::suggestion::did_you_mean;
-use crate::problem::{ProblemKind, Problems};
+use crate::problem::{Finding, ProblemKind, Problems, finding};
 
 pub(super) fn check_reads(problems: &Problems) {
     let entities = submitted::entities();
     for site in submitted::functions() {
         for name in site.entities_of_any_row() {
-            if let Some(message) = misspelled(site, name, &entities) {
-                report(problems, ProblemKind::UnknownTag, site.name(), &message);
+            if let Some(finding) = misspelled(site, name, &entities) {
+                report(problems, ProblemKind::UnknownTag, site.name(), &finding);
             }
         }
     }
@@ -26,12 +26,12 @@ pub(super) fn check_writes(problems: &Problems) {
         for tag in write.tags() {
             let Some(name) = tag.strip_suffix(":*") else { continue };
             if collection_of_any_row(tag).is_none() && is_only_on_single_rows(name) {
-                let message = format!(
-                    "{} invalidates `{tag}`, which does not reach the tags of single rows; give a derived `{name}` a \
-                     `collection`, or name the functions with `all(..)`",
-                    write.0[0],
+                let write = write.first_attribute();
+                let finding = finding!(
+                    "{write} invalidates `{tag}`, which does not reach the tags of single rows",
+                    fix = "give a derived `{name}` a `collection`, or name the functions with `all(..)`"
                 );
-                report(problems, ProblemKind::UnknownTag, write.0[0].function(), &message);
+                report(problems, ProblemKind::UnknownTag, write.function(), &finding);
             }
         }
     }
@@ -49,18 +49,19 @@ fn is_only_on_single_rows(name: &str) -> bool {
 }
 
 /// Describes a name that no write has, and that resembles a derived entity or its collection.
-fn misspelled(site: &CallSite, name: &str, entities: &[&EntityDescriptor]) -> Option<String> {
+fn misspelled(site: &CallSite, name: &str, entities: &[&EntityDescriptor]) -> Option<Finding> {
     let rows = [TagTemplate::starting_with(&format!("{name}:"))];
     let is_known = entities.iter().any(|entity| entity.entity() == name || has_tag(entity, &rows[0]));
     if is_known || writes().any(|write| write.may_name(&rows)) {
         return None;
     }
     let resembles = |entity: &&&EntityDescriptor| {
-        entity.collection() == Some(name) || !did_you_mean(name, [entity.entity()].into_iter()).is_empty()
+        entity.collection() == Some(name) || did_you_mean(name, [entity.entity()].into_iter()).is_some()
     };
     let meant = entities.iter().find(resembles)?.entity();
-    Some(format!(
-        "{site} states `{name}:*`, but no entity and no annotated write has that name; write `{meant}:*`"
+    Some(finding!(
+        "{site} states `{name}:*`, but no entity and no annotated write has that name",
+        fix = "write `{meant}:*`"
     ))
 }
 

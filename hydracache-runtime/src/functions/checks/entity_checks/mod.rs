@@ -17,13 +17,18 @@ use crate::functions::descriptors::invalidator::Invalidator;
 use crate::functions::descriptors::tag_template::TagTemplate;
 use crate::functions::entity::{EntityDescriptor, EntityFacts};
 use crate::functions::registry::submitted;
-use crate::problem::{ProblemKind, Problems, report};
+use crate::problem::{Finding, ProblemKind, Problems, report};
 
 /// The attributes of one function.
 #[derive(Clone, Copy)]
 struct Write<'a>(&'a [&'static Invalidator]);
 
 impl Write<'_> {
+    /// The attribute that stands for the whole function in a message.
+    fn first_attribute(self) -> &'static Invalidator {
+        self.0[0]
+    }
+
     fn tags(self) -> impl Iterator<Item = &'static str> {
         self.0.iter().flat_map(|attribute| attribute.tags()).copied()
     }
@@ -73,14 +78,14 @@ pub(in crate::functions) fn check(problems: &Problems) {
 fn check_all_writes(problems: &Problems) {
     for entity in submitted::entities() {
         for write in writes() {
-            if let Some(message) = wide_writes::ends_every_row(write, entity) {
-                report(problems, ProblemKind::WideWrite, write.0[0].function(), &message);
+            if let Some(finding) = wide_writes::ends_every_row(write, entity) {
+                report(problems, ProblemKind::WideWrite, write.first_attribute().function(), &finding);
             }
         }
     }
     any_row::check_reads(problems);
 }
 
-fn report(problems: &Problems, kind: ProblemKind, subject: &str, message: &str) {
-    report!(target: "hydracache_runtime::functions::tags", problems, kind, subject, message = message);
+fn report(problems: &Problems, kind: ProblemKind, subject: &str, finding: &Finding) {
+    report!(target: "hydracache_runtime::functions::tags", problems, kind, subject, finding = finding);
 }

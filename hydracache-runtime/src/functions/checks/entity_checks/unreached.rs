@@ -11,7 +11,7 @@ use crate::functions::descriptors::tag_template::TagTemplate;
 use crate::functions::entity::EntityDescriptor;
 use crate::functions::entity::shown::ShownField;
 use crate::functions::registry::submitted;
-use crate::problem::{OF_PROCESS, ProblemKind};
+use crate::problem::{OF_PROCESS, ProblemKind, finding};
 
 /// An entity whose writes would miss the function, if its values turned out to contain such rows.
 #[derive(Debug)]
@@ -103,7 +103,7 @@ impl<'a> Read<'a> {
         let write = self.missing_write(entity);
         let is_never_reached = self.reaching.is_empty() && !self.site.has_tags();
         let is_suspect = !self.finds(entity) && (write.is_some() || is_never_reached);
-        is_suspect.then(|| Suspect { entity, write: write.map(|write| write.0[0].to_string()) })
+        is_suspect.then(|| Suspect { entity, write: write.map(|write| write.first_attribute().to_string()) })
     }
 
     /// A function such as a count has the tag of the collection, although the writes name only rows.
@@ -112,14 +112,14 @@ impl<'a> Read<'a> {
         let Some(collection) = entity.collection() else { return };
         let Some(write) = self.missing_write(entity) else { return };
         if site.tag_templates().contains(&collection) && self.reaching.is_empty() && !self.finds(entity) {
-            let message = format!(
-                "{site} has the tag `{collection}`, but returns no `{}`, so {} does not reach it; replace `{collection}` by \
-                 `{}:*` in its tags",
-                entity.type_name(),
-                write.0[0],
-                entity.entity(),
+            let write = write.first_attribute();
+            let type_name = entity.type_name();
+            let name = entity.entity();
+            let finding = finding!(
+                "{site} has the tag `{collection}`, but returns no `{type_name}`, so {write} does not reach it",
+                fix = "replace `{collection}` by `{name}:*` in its tags"
             );
-            report(&OF_PROCESS, ProblemKind::UnreachedSummary, site.name(), &message);
+            report(&OF_PROCESS, ProblemKind::UnreachedSummary, site.name(), &finding);
         }
     }
 
@@ -133,14 +133,14 @@ impl<'a> Read<'a> {
         for ShownField { holder, name, .. } in self.lists_of(entity) {
             let of_holder = [TagTemplate::starting_with(&format!("{holder}:"))];
             if !writes().any(|write| write.may_name(&of_holder)) {
-                let message = format!(
-                    "{site} returns the list `{name}` inside a `{holder}`, and {} does not reach it when it adds a row; name \
-                     `{holder}:{{id}}` in the writes that add one, or add `{}:*` to the tags of `{}`",
-                    write.0[0],
-                    entity.entity(),
-                    site.function(),
+                let write = write.first_attribute();
+                let member = entity.entity();
+                let function = site.function();
+                let finding = finding!(
+                    "{site} returns the list `{name}` inside a `{holder}`, and {write} does not reach it when it adds a row",
+                    fix = "name `{holder}:{{id}}` in the writes that add one, or add `{member}:*` to the tags of `{function}`"
                 );
-                report(&OF_PROCESS, ProblemKind::HiddenEntity, site.name(), &message);
+                report(&OF_PROCESS, ProblemKind::HiddenEntity, site.name(), &finding);
             }
         }
     }
@@ -152,10 +152,11 @@ impl<'a> Read<'a> {
 
 fn report_hidden(site: &CallSite, Suspect { entity, write }: &Suspect) {
     let missed = write.as_ref().map(|write| format!(", and {write} does not reach them")).unwrap_or_default();
-    let message = format!(
-        "{site} returns `{}` inside another type, so its entries lack the tags of that entity{missed}; add `{}:*` to its tags",
-        entity.path(),
-        entity.entity(),
+    let path = entity.path();
+    let name = entity.entity();
+    let finding = finding!(
+        "{site} returns `{path}` inside another type, so its entries lack the tags of that entity{missed}",
+        fix = "add `{name}:*` to its tags"
     );
-    report(&OF_PROCESS, ProblemKind::HiddenEntity, site.name(), &message);
+    report(&OF_PROCESS, ProblemKind::HiddenEntity, site.name(), &finding);
 }

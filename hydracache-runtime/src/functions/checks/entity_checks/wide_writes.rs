@@ -6,6 +6,7 @@ use crate::functions::descriptors::tag_template::TagTemplate;
 use crate::functions::entity::EntityDescriptor;
 use crate::functions::registry::submitted;
 use crate::key::tag::shorthand;
+use crate::problem::{Finding, finding};
 
 /// What a function needs from a write that names a row, but no longer the collection.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -55,7 +56,7 @@ fn has_single_rows(site: &CallSite, entity: &EntityDescriptor, collection: &str)
 }
 
 /// Describes a write that names a row and its collection, with a fix that keeps its other invalidations.
-pub(super) fn ends_every_row(write: Write<'_>, entity: &EntityDescriptor) -> Option<String> {
+pub(super) fn ends_every_row(write: Write<'_>, entity: &EntityDescriptor) -> Option<Finding> {
     let row = write.row_tag(entity)?;
     let collection = entity.collection().filter(|all| write.tags().any(|tag| tag == *all))?;
     let functions = || submitted::functions().iter().filter(|site| !site.shares_entries());
@@ -66,11 +67,12 @@ pub(super) fn ends_every_row(write: Write<'_>, entity: &EntityDescriptor) -> Opt
         let targets: Vec<_> = sites.map(|site| format!("`all({})`", site.function())).collect();
         if targets.is_empty() { String::new() } else { format!("{start} {}", targets.join(", ")) }
     };
-    Some(format!(
-        "{} invalidates `{collection}` beside `{row}`; if it changes only that row, remove `{collection}`{}{}. If code \
-         without attributes or another program caches a count under `{collection}`, give that a new tag, and invalidate it too",
-        write.0[0],
-        advice(Need::Invalidation, " and add"),
-        advice(Need::Unknown, ". Add each of these whose value another row can change:"),
+    let needed = advice(Need::Invalidation, " and add");
+    let perhaps_needed = advice(Need::Unknown, ". Add each of these whose value another row can change:");
+    let write = write.first_attribute();
+    Some(finding!(
+        "{write} invalidates `{collection}` beside `{row}`",
+        fix = "if it changes only that row, remove `{collection}`{needed}{perhaps_needed}. If code without attributes or \
+               another program caches a count under `{collection}`, give that a new tag, and invalidate it too"
     ))
 }

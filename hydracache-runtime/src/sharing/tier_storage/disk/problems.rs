@@ -1,34 +1,40 @@
 //! Turns what has gone wrong in a folder into problems.
 
-use std::fmt::Display;
 use std::io::{self, ErrorKind};
 use std::path::PathBuf;
 
 use super::system::lacks_descriptors;
 use crate::base::error::{CacheResult, Error};
-use crate::problem::{Problem, ProblemKind, Problems, report};
+use crate::problem::{Finding, Problem, ProblemKind, Problems, finding, report};
 
-/// The log filters of users name this.
+/// The former path of this module, which the log filters of users name.
 const LOG_TARGET: &str = "hydracache_runtime::sharing::tier::disk::problems";
 
 const SUBJECT: &str = "disk";
 
+/// The problems of one folder.
 #[derive(Debug)]
 pub(super) struct Reporter {
     folder: PathBuf,
     list: Problems,
 }
 
-/// An error and its cure. The tier's own errors have theirs.
-pub(super) fn with_cure(error: &io::Error) -> String {
+/// Describes an error of the file system, with the cure that fits its kind.
+pub(super) fn with_cure(error: &io::Error) -> Finding {
+    // Only an error that the tier has made itself has a payload. The payload says all there is to say.
+    if let Some(payload) = error.get_ref() {
+        return match payload.downcast_ref::<Finding>() {
+            Some(finding) => finding.clone(),
+            None => finding!("{error}"),
+        };
+    }
     let cure = match error.kind() {
-        _ if error.get_ref().is_some() => return error.to_string(),
         _ if lacks_descriptors(error) => "raise `ulimit -n`",
         ErrorKind::FileTooLarge => "raise `ulimit -f`, or delete the folder",
         ErrorKind::StorageFull | ErrorKind::QuotaExceeded => "free some space",
         _ => "delete the folder, or name one that can be written",
     };
-    format!("{error}; {cure}")
+    finding!("{error}", fix = "{cure}")
 }
 
 impl Reporter {
@@ -36,11 +42,13 @@ impl Reporter {
         Self { folder, list: Problems::default() }
     }
 
-    /// Only the first fault is logged, because one cause usually makes several operations fail.
-    pub(super) fn add(&self, fault: &dyn Display) {
-        if let Some(new) = self.list.add_message(ProblemKind::FolderFault, SUBJECT, &self.message(fault))
-            && self.all().iter().find(|first| first.kind == new.kind) == Some(&new)
-        {
+    /// Remembers a fault. Only the first fault of the folder is logged, because one cause usually makes
+    /// several operations fail.
+    pub(super) fn add(&self, fault: &Finding) {
+        let added = self.list.add_finding(ProblemKind::FolderFault, SUBJECT, &self.with_folder(fault));
+        let Some(new) = added else { return };
+        let is_first = self.all().iter().find(|known| known.kind == new.kind) == Some(&new);
+        if is_first {
             tracing::warn!(target: LOG_TARGET, folder = %self.folder.display(), "{new}. Further cases are not logged");
         }
     }
@@ -56,25 +64,28 @@ impl Reporter {
         );
     }
 
-    pub(super) fn sentence(&self, fault: &dyn Display) -> String {
-        Problem::of_message(ProblemKind::FolderFault, SUBJECT, &self.message(fault)).to_string()
+    /// The text that [`add`](Self::add) would give the problem. Nothing is added.
+    pub(super) fn sentence(&self, fault: &Finding) -> String {
+        Problem::new(ProblemKind::FolderFault, SUBJECT, self.with_folder(fault)).to_string()
     }
 
-    fn message(&self, fault: &dyn Display) -> String {
-        format!("`{}`: {fault}", self.folder.display())
+    fn with_folder(&self, fault: &Finding) -> Finding {
+        fault.clone().prefixed(format_args!("`{}`: ", self.folder.display()))
     }
 
     pub(super) fn all(&self) -> Vec<Problem> {
         self.list.all()
     }
 
-    /// Adds an error, and turns it into one that names the folder.
+    /// Adds the error of `result` to the problems, and turns it into an error that names the folder.
     pub(super) fn reported<T>(&self, result: io::Result<T>) -> CacheResult<T> {
-        result.map_err(|error| {
-            let cause = with_cure(&error);
-            self.add(&cause);
-            let message = format!("the disk tier cannot use `{}`", self.folder.display());
-            Error::caused_by(message, io::Error::new(error.kind(), cause))
-        })
+        result.map_err(|error| self.add_error(&error))
+    }
+
+    fn add_error(&self, error: &io::Error) -> Error {
+        let fault = with_cure(error);
+        self.add(&fault);
+        let message = format!("the disk tier cannot use `{}`", self.folder.display());
+        Error::caused_by(message, io::Error::new(error.kind(), fault.to_string()))
     }
 }
