@@ -22,7 +22,7 @@ mod url;
 
 use std::fmt;
 
-use hydracache_runtime::bus_support::ProblemKind;
+use hydracache_runtime::bus_support::{Finding, ProblemKind};
 
 use self::credentials::Provider;
 use self::node::tls_address;
@@ -140,7 +140,7 @@ impl RedisServer {
             .min()
     }
 
-    pub(crate) fn setup_problems(&self) -> Vec<(ProblemKind, String)> {
+    pub(crate) fn setup_problems(&self) -> Vec<(ProblemKind, Finding)> {
         self.url.as_ref().map(|url| url.problems.clone()).unwrap_or_default()
     }
 

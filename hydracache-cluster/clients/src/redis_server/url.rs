@@ -1,6 +1,6 @@
 //! Reads the URL of a server, and finds the parts of it that have no effect.
 
-use hydracache_runtime::bus_support::ProblemKind;
+use hydracache_runtime::bus_support::{Finding, ProblemKind};
 use redis::{ConnectionAddr, ConnectionInfo, IntoConnectionInfo, ProtocolVersion, RedisResult};
 
 const SENTINEL_PORT: &str = ":26379";
@@ -8,14 +8,15 @@ const SENTINEL_PORT: &str = ":26379";
 const INSECURE: &str = "#insecure";
 
 const UNVERIFIED: &str = "the URL of Redis has `#insecure`, so anybody who can redirect the connection can read the \
-    password and change cached values; if the host offers the certificate of its authority, pass that to \
+    password and change cached values";
+const UNVERIFIED_FIX: &str = "if the host offers the certificate of its authority, pass that to \
     `RedisServer::authority` and remove `#insecure`";
 
 const ESCAPE: &str =
     "escape the user and the password: write `/` as `%2F`, `?` as `%3F`, `#` as `%23` and `%` as `%25`";
 
-const OPTIONS: &str = "the URL of Redis has options after a comma, as in `host,ssl=true`; write \
-    `rediss://user:password@host` for TLS and a login";
+const OPTIONS: &str = "the URL of Redis has options after a comma, as in `host,ssl=true`";
+const OPTIONS_FIX: &str = "write `rediss://user:password@host` for TLS and a login";
 
 /// Parts of the names of parameters whose values are secret.
 const SECRETS: [&str; 4] = ["pass", "token", "secret", "auth"];
@@ -26,7 +27,7 @@ pub(super) struct Url {
     pub(super) hosts: Vec<ConnectionInfo>,
     /// The name under which the Sentinels know the primary.
     pub(super) watched_as: Option<String>,
-    pub(super) problems: Vec<(ProblemKind, String)>,
+    pub(super) problems: Vec<(ProblemKind, Finding)>,
 }
 
 impl Url {
@@ -53,7 +54,9 @@ impl Url {
         match hosts.split(',').map(host).collect::<RedisResult<Vec<_>>>() {
             Ok(hosts) => {
                 let mut problems = problems(hosts[0].addr(), tail);
-                problems.extend(has_options.then(|| (ProblemKind::IgnoredSetting, OPTIONS.to_owned())));
+                problems.extend(
+                    has_options.then(|| (ProblemKind::IgnoredSetting, finding(OPTIONS, OPTIONS_FIX))),
+                );
                 Ok(Self { hosts, watched_as, problems })
             }
             Err(error) if tail.contains('@') => Err(format!("{error}; {ESCAPE}")),
@@ -104,13 +107,18 @@ fn parameters(tail: &str) -> impl Iterator<Item = &str> {
     query.split('&').filter_map(|pair| pair.split('=').next()).filter(|name| !name.is_empty())
 }
 
+fn finding(cause: &str, fix: &str) -> Finding {
+    Finding::new(format_args!("{cause}"), format_args!("{fix}"))
+}
+
 /// The messages have no values of parameters, because those may be secrets.
-fn problems(address: &ConnectionAddr, tail: &str) -> Vec<(ProblemKind, String)> {
-    let ignored =
-        |what: &str, fix: &str| (ProblemKind::IgnoredSetting, format!("the URL of Redis has {what}; {fix}"));
+fn problems(address: &ConnectionAddr, tail: &str) -> Vec<(ProblemKind, Finding)> {
+    let ignored = |what: &str, fix: &str| {
+        (ProblemKind::IgnoredSetting, finding(&format!("the URL of Redis has {what}"), fix))
+    };
     let is_insecure = matches!(address, ConnectionAddr::TcpTls { insecure: true, .. });
     let mut all = Vec::new();
-    all.extend(is_insecure.then(|| (ProblemKind::InsecureTls, UNVERIFIED.to_owned())));
+    all.extend(is_insecure.then(|| (ProblemKind::InsecureTls, finding(UNVERIFIED, UNVERIFIED_FIX))));
     if tail.contains('@') && !matches!(address, ConnectionAddr::Unix(_)) {
         // What looks like a parameter may be a part of the password.
         all.push(ignored("an `@` after its host", &format!("put the login before the host, and {ESCAPE}")));

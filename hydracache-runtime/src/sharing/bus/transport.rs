@@ -11,7 +11,7 @@ use super::progress::ReadProgress;
 use crate::base::error::{CacheResult, Error};
 use crate::base::time::position::CachePosition;
 use crate::invalidation::CacheInvalidationMessage;
-use crate::problem::ProblemKind;
+use crate::problem::{Finding, ProblemKind};
 
 /// The usual size of the strings in a batch. It suits transports with short messages: a `NOTIFY` of
 /// PostgreSQL carries 8,000 bytes.
@@ -111,9 +111,9 @@ pub trait CacheInvalidationBus: fmt::Debug + Send + Sync + 'static {
         None
     }
 
-    /// Mistakes in its settings that do not stop it. Each message ends with a semicolon and the fix.
+    /// Mistakes in its settings that do not stop it.
     #[doc(hidden)]
-    fn setup_problems(&self) -> Vec<(ProblemKind, String)> {
+    fn setup_problems(&self) -> Vec<(ProblemKind, Finding)> {
         Vec::new()
     }
 

@@ -8,7 +8,7 @@ use super::session::Session;
 use crate::base::error::CacheResult;
 use crate::base::sync::Arc;
 use crate::invalidation::CacheInvalidationMessage;
-use crate::problem::ProblemKind;
+use crate::problem::{Finding, ProblemKind};
 use crate::sharing::bus::{BusConnection, CacheInvalidationBus, CacheInvalidationReceiver};
 
 /// Refuses the messages of a node whose id was taken over by a newer generation. Everybody can receive.
@@ -43,7 +43,7 @@ impl CacheInvalidationBus for FencedBus {
         self.bus.max_batch_bytes()
     }
 
-    fn setup_problems(&self) -> Vec<(ProblemKind, String)> {
+    fn setup_problems(&self) -> Vec<(ProblemKind, Finding)> {
         self.bus.setup_problems()
     }
 

@@ -22,7 +22,7 @@ use crate::base::time::clock::SystemClock;
 use crate::engine::{Engine, Frame, Initiator};
 use crate::invalidation::{CacheInvalidation, CacheInvalidationMessage};
 use crate::lease::NearCopies;
-use crate::problem::ProblemKind;
+use crate::problem::{Finding, ProblemKind};
 use crate::sharing::bus::{CacheInvalidationBus, CacheInvalidationReceive, CacheInvalidationReceiver};
 use crate::sharing::bus_worker::join_tier_bus;
 use crate::sharing::tier_storage::{Counts, Names};
@@ -164,7 +164,7 @@ impl CacheInvalidationBus for Publisher {
         Some(crate::sharing::bus::BATCH_BYTES)
     }
 
-    fn setup_problems(&self) -> Vec<(ProblemKind, String)> {
+    fn setup_problems(&self) -> Vec<(ProblemKind, Finding)> {
         self.0.config.tier.setup_problems()
     }
 

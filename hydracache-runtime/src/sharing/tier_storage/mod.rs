@@ -30,7 +30,7 @@ use bytes::Bytes;
 
 use crate::base::error::CacheResult;
 use crate::lease::{Marker, NearCopies, NearLease};
-use crate::problem::{Problem, ProblemKind};
+use crate::problem::{Finding, Problem, ProblemKind};
 
 #[cfg(feature = "disk")]
 pub use disk::{DiskInfo, DiskTier, DiskUsage};
@@ -175,9 +175,9 @@ pub trait Tier: Any + fmt::Debug + Send + Sync {
         None
     }
 
-    /// Mistakes in its settings that do not stop it. Each message ends with a semicolon and the fix.
+    /// Mistakes in its settings that do not stop it.
     #[doc(hidden)]
-    fn setup_problems(&self) -> Vec<(ProblemKind, String)> {
+    fn setup_problems(&self) -> Vec<(ProblemKind, Finding)> {
         Vec::new()
     }
 

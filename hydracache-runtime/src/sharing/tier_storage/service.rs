@@ -15,7 +15,7 @@ use super::{DEFAULT_MAX_TTL, NearCopies, Tier, TierRead, TierSize};
 use crate::base::error::{CacheResult, Error};
 use crate::base::sync::{Arc, PlainMutex};
 use crate::lease::Marker;
-use crate::problem::{Problem, ProblemKind};
+use crate::problem::{Finding, Problem, ProblemKind};
 
 /// A call of a [`Tier`], as a service receives it. The variants are the methods of the trait.
 #[derive(Debug, Clone)]
@@ -188,7 +188,7 @@ where
         self.tier.as_ref().map(|tier| tier.limitations()).unwrap_or_default()
     }
 
-    fn setup_problems(&self) -> Vec<(ProblemKind, String)> {
+    fn setup_problems(&self) -> Vec<(ProblemKind, Finding)> {
         self.tier.as_ref().map(|tier| tier.setup_problems()).unwrap_or_default()
     }
 

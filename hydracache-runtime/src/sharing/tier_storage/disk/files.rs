@@ -12,6 +12,7 @@ use super::usage::{FolderLock, Locked, SUBFOLDERS};
 use super::values::{self, BLOCK, Values};
 use crate::base::sync::Arc;
 use crate::lease::{NearCopies, NearLease};
+use crate::problem::finding;
 
 const TAG: &str = "CACHEDIR.TAG";
 
@@ -116,7 +117,7 @@ impl Opener<'_> {
         }
         if self.path.join(values::FOLDER).exists() {
             self.problems
-                .add(&"its markers are missing or damaged, or `max_bytes` was lowered a lot, so its values are loaded again");
+                .add(&finding!("its markers are missing or damaged, or `max_bytes` was lowered a lot, so its values are loaded again"));
         }
         write_notices(root)?;
         Markers::replace(root, self.max_bytes, locked)?;

@@ -24,6 +24,7 @@ use crate::base::sync::fork::process_id;
 use crate::base::sync::{Arc, PlainMutex};
 use crate::base::time::sleep::{first_of, system_sleep};
 use crate::lease::{Marker, NearCopies, NearLease, random_number};
+use crate::problem::finding;
 use crate::sharing::tier_storage::TierRead;
 
 /// The subfolder of format 1. A later format gets its own.
@@ -98,9 +99,9 @@ impl Folder {
         let value = match found {
             Found::Value(value) => value.lifetime.remaining().map(|remaining| (value.record, remaining)),
             Found::Damaged => {
-                self.problems.add(
-                    &"the file of a value is damaged or cannot be opened, and the value is loaded again",
-                );
+                self.problems.add(&finding!(
+                    "the file of a value is damaged or cannot be opened, and the value is loaded again"
+                ));
                 None
             }
             Found::Nothing => None,
@@ -141,7 +142,8 @@ impl Folder {
     fn drop_all_values(&self, cause: &io::Error) -> io::Result<()> {
         let dropped = remove(&self.path.join(markers::FILE));
         let effect = if dropped.is_ok() { "all values are dropped" } else { "old values may return" };
-        self.problems.add(&format_args!("an invalidation has failed, so {effect}: {}", with_cure(cause)));
+        self.problems
+            .add(&with_cure(cause).prefixed(format_args!("an invalidation has failed, so {effect}: ")));
         dropped
     }
 
@@ -224,7 +226,7 @@ impl Folder {
             outdated => self.reopen(outdated).await?,
         };
         if let Some(limit) = new.as_ref().and_then(|(record, _)| files.values.exceeded_by(name, record)) {
-            self.problems.add(&format_args!("a value is too large to be stored; raise {limit}"));
+            self.problems.add(&finding!("a value is too large to be stored", fix = "raise {limit}"));
             // The expected record is removed all the same. Others would wait for a claim that stayed.
             return files.values.replace(name, expected, None).await.map(|_| false);
         }
@@ -349,7 +351,8 @@ impl Folder {
     async fn reopen(&self, mut outdated: Option<Arc<Files>>) -> io::Result<Arc<Files>> {
         let is_lost = outdated.as_ref().is_some_and(|files| !files.markers.is_in_place());
         if self.has_lost_table.swap(false, Ordering::Relaxed) || is_lost {
-            self.problems.add(&"it was cleared, deleted or damaged, and its values are loaded again");
+            self.problems
+                .add(&finding!("it was cleared, deleted or damaged, and its values are loaded again"));
         }
         // Windows may keep the name of a removed file until it is closed.
         if (is_lost || cfg!(windows))

@@ -50,7 +50,7 @@ use super::{NearCopies, Tier, TierRead, TierSize};
 use crate::base::error::{CacheResult, Error, ErrorKind};
 use crate::base::sync::Arc;
 use crate::lease::{Marker, NearLease};
-use crate::problem::Problem;
+use crate::problem::{Problem, finding};
 
 const DEFAULT_MAX_BYTES: u64 = 1 << 30;
 
@@ -181,16 +181,17 @@ impl Tier for DiskTier {
 
     fn check(&self) -> CacheResult<()> {
         let problem = if self.path.as_os_str().is_empty() {
-            "the folder of the disk tier is empty text; name one, such as `.cache`".to_owned()
+            finding!("the folder of the disk tier is empty text", fix = "name one, such as `.cache`")
         } else if self.max_bytes < LEAST_MAX_BYTES {
-            format!(
-                "`max_bytes` of the disk tier is {}; use at least 1 MiB ({LEAST_MAX_BYTES})",
-                self.max_bytes
+            let bytes = self.max_bytes;
+            finding!(
+                "`max_bytes` of the disk tier is {bytes}",
+                fix = "use at least 1 MiB ({LEAST_MAX_BYTES})"
             )
         } else {
             return Ok(());
         };
-        Err(Error::new(ErrorKind::Configuration, problem))
+        Err(problem.into_error(ErrorKind::Configuration))
     }
 
     fn start(&self, near: NearCopies) -> CacheResult<()> {
@@ -211,7 +212,7 @@ impl Tier for DiskTier {
             let thread = thread::Builder::new().name("hydracache-disk".into());
             // Without the thread no lease is renewed, so copies are compared with the folder instead.
             if let Err(error) = thread.spawn(move || watch(&watched, pause)) {
-                problems.add(&format_args!("no thread watches it: {error}; raise the limit on threads"));
+                problems.add(&finding!("no thread watches it: {error}", fix = "raise the limit on threads"));
             }
         });
         Ok(())

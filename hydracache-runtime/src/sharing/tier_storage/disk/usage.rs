@@ -13,6 +13,7 @@ use xxhash_rust::xxh3::xxh3_64;
 
 use super::system::{Access, NamedFile, Root, read_at, retry, write_at};
 use crate::base::sync::fork::process_id;
+use crate::problem::finding;
 
 const FILE: &str = "usage";
 
@@ -116,7 +117,7 @@ impl FolderLock {
                 self.is_stuck.store(true, Ordering::Relaxed);
                 Some(Err(io::Error::new(
                     io::ErrorKind::TimedOut,
-                    "another process holds the lock of the folder; resume or end that process",
+                    finding!("another process holds the lock of the folder", fix = "resume or end that process"),
                 )))
             }
         })

@@ -20,6 +20,7 @@ use super::thrashing::Thrashing;
 use super::usage::{FolderLock, Locked, SUBFOLDERS, Usage};
 use super::value_file::{HEAD, Lifetime, ValueFile};
 use crate::base::sync::{Arc, PlainMutex};
+use crate::problem::finding;
 
 pub(super) const FOLDER: &str = "values";
 const EXTENSION: &str = ".value";
@@ -273,7 +274,10 @@ impl Values {
             if !is_moved {
                 return Err(error);
             }
-            self.problems.add(&"a subfolder of another user was renamed to `*.foreign`; let root delete it");
+            self.problems.add(&finding!(
+                "a subfolder of another user was renamed to `*.foreign`",
+                fix = "let root delete it"
+            ));
             change()
         })
     }

@@ -12,6 +12,7 @@ use rustix::io::Errno;
 use rustix::process::{Resource, geteuid, getrlimit};
 
 use super::Access;
+use crate::problem::{Finding, finding};
 
 const FOLDER: OFlags = OFlags::DIRECTORY.union(OFlags::CLOEXEC);
 
@@ -72,13 +73,17 @@ impl Root {
         let found = folder.metadata()?;
         // Otherwise a user could lead root to a folder of the system.
         if named.uid() != 0 && named.uid() != found.uid() {
-            return Err(refusal("it is a link to a folder of another user; remove the link"));
+            return Err(refusal(finding!(
+                "it is a link to a folder of another user",
+                fix = "remove the link"
+            )));
         }
         check_owner(&found)?;
         if found.mode() & 0o002 != 0 {
-            return Err(refusal(
-                "all users can write to it; delete it, or `chmod 700` it if you trust its values",
-            ));
+            return Err(refusal(finding!(
+                "all users can write to it",
+                fix = "delete it, or `chmod 700` it if you trust its values"
+            )));
         }
         if found.mode() & 0o077 != 0 {
             folder.set_permissions(Permissions::from_mode(found.mode() & 0o700))?;
@@ -117,12 +122,13 @@ fn check_owner(found: &Metadata) -> io::Result<()> {
     if user.is_root() || user.as_raw() == owner || (found.is_symlink() && owner == 0) {
         return Ok(());
     }
-    Err(refusal(&format!(
-        "it belongs to the user {owner}; name a folder of your own, or let root `chown -R` it"
+    Err(refusal(finding!(
+        "it belongs to the user {owner}",
+        fix = "name a folder of your own, or let root `chown -R` it"
     )))
 }
 
-fn refusal(why: &str) -> io::Error {
+fn refusal(why: Finding) -> io::Error {
     io::Error::new(ErrorKind::PermissionDenied, why)
 }
 
