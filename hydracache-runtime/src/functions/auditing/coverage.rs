@@ -41,24 +41,32 @@ pub struct AuditCoverage {
 impl AuditCoverage {
     /// The coverage so far, of all caches and runtimes.
     pub fn of_this_process() -> Self {
-        let audited =
-            submitted::functions().iter().filter(|site| site.is_audited() && !site.shares_entries());
-        let checks: Vec<_> = audited.map(|site| (site.name(), process::checks_of(site.name()))).collect();
+        let mut checks = 0;
+        let mut functions = 0;
+        let mut never_checked = Vec::new();
+        let mut not_comparable = Vec::new();
+        for site in submitted::functions() {
+            if !site.is_audited() || site.shares_entries() {
+                continue;
+            }
+            let name = site.name();
+            let own_checks = process::checks_of(name);
+            functions += 1;
+            checks += own_checks;
+            if own_checks == 0 {
+                never_checked.push(name.to_owned());
+            }
+            if process::is_not_comparable(name) {
+                not_comparable.push(name.to_owned());
+            }
+        }
         let writes = submitted::invalidators();
         let never_run = writes.iter().filter(|write| !process::has_written(write.file(), write.line()));
         Self {
-            checks: checks.iter().map(|(_, count)| count).sum(),
-            functions: checks.len(),
-            never_checked: checks
-                .iter()
-                .filter(|(_, count)| *count == 0)
-                .map(|(name, _)| (*name).to_owned())
-                .collect(),
-            not_comparable: checks
-                .iter()
-                .filter(|(name, _)| process::is_not_comparable(name))
-                .map(|(name, _)| (*name).to_owned())
-                .collect(),
+            checks,
+            functions,
+            never_checked,
+            not_comparable,
             writes: writes.len(),
             never_run: never_run.map(|write| format!("{}::{}", write.module(), write.function())).collect(),
         }
@@ -69,7 +77,8 @@ impl fmt::Display for AuditCoverage {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { checks, functions, never_checked, not_comparable, writes, never_run } = self;
         let plural = if *checks == 1 { "" } else { "s" };
-        let (checked, run) = (functions - never_checked.len(), writes - never_run.len());
+        let checked = functions - never_checked.len();
+        let run = writes - never_run.len();
         write!(
             f,
             "the audit made {checks} check{plural} in {checked} of {functions} functions; {run} of {writes} writes ran"
@@ -99,11 +108,13 @@ pub(in crate::functions) fn report_at_exit() {
 
         extern "C" fn report() {
             let alarms = process::open_alarms();
-            for message in alarms.iter().chain([&AuditCoverage::of_this_process().to_string()]) {
+            let coverage = AuditCoverage::of_this_process().to_string();
+            for message in alarms.iter().chain([&coverage]) {
                 let _ = writeln!(stderr(), "hydracache: {message}");
             }
             if !alarms.is_empty() {
-                // The exit code is already chosen, and `exit` must not be called again.
+                // Only an abort can still fail the process: the exit code is already chosen, and `exit` must
+                // not be called again from its own hook.
                 std::process::abort();
             }
         }

@@ -2,9 +2,9 @@
 
 use serde::Serialize;
 
+use super::Runtime;
 use crate::cache::HydraCache;
 use crate::event::CacheDiagnostics;
-use crate::functions::runtime::Runtime;
 
 /// A list of named caches for operators: the actuator shows them, and [`snapshot`](Self::snapshot) returns
 /// their state.
@@ -83,8 +83,8 @@ impl HydraCacheRegistry {
         self.runtime.as_ref()
     }
 
-    /// Adds the caches of the process that were passed to no runtime. One without a name is called after its
-    /// query results.
+    /// Adds the caches of the process that were passed to no runtime. A cache that was given no name is
+    /// listed under the first namespace of its query results, if it has any.
     pub(crate) fn with_other_caches(mut self) -> Self {
         for cache in self.runtime().map(Runtime::other_caches).unwrap_or_default() {
             if self.caches().any(|(_, known)| known.engine.id() == cache.engine.id()) {
@@ -94,12 +94,20 @@ impl HydraCacheRegistry {
                 Some(namespace) if cache.name() == "default" => namespace.clone(),
                 _ => cache.name().to_owned(),
             };
-            let mut names =
-                std::iter::once(name.clone()).chain((2..usize::MAX).map(|number| format!("{name}-{number}")));
-            let free = names.find(|name| self.cache(name).is_none()).unwrap_or_default();
-            self.caches.push((free, cache));
+            self.caches.push((self.free_name(&name), cache));
         }
         self
+    }
+
+    /// The first of `name`, `name-2`, `name-3` and so on that no cache of the registry has.
+    fn free_name(&self, name: &str) -> String {
+        let mut free = name.to_owned();
+        let mut number = 1_usize;
+        while self.cache(&free).is_some() {
+            number += 1;
+            free = format!("{name}-{number}");
+        }
+        free
     }
 }
 

@@ -4,13 +4,13 @@ use std::collections::BTreeSet;
 
 use async_trait::async_trait;
 
+use super::{Runtime, with_function};
 use crate::base::error::{CacheResult, Error, ErrorKind};
 use crate::base::sync::Arc;
 use crate::engine::InScope;
 use crate::functions::descriptors::call_site::CallSite;
 use crate::functions::descriptors::loader::loaders;
 use crate::functions::registry::Registry;
-use crate::functions::runtime::{Runtime, with_function};
 use crate::problem::ProblemKind;
 use crate::sharing::cluster::{PeerFunctions, PeerValue};
 use crate::sharing::session;
@@ -30,6 +30,7 @@ impl Runtime {
 
 #[async_trait]
 impl PeerFunctions for Registry {
+    /// The loaders that have all their instances. This node could not run the others.
     fn names(&self) -> BTreeSet<String> {
         let runtime = self.runtime();
         let complete = loaders().iter().filter(|loader| loader.missing(&runtime).next().is_none());
@@ -37,22 +38,34 @@ impl PeerFunctions for Registry {
     }
 
     async fn call(&self, function: &str, version: u32, arguments: &[u8]) -> CacheResult<PeerValue> {
-        let (runtime, loading) = self.begin_load(function, version, arguments).inspect_err(|error| {
-            if error.kind() == ErrorKind::Decode
-                && let Some(loader) = self.loader(function)
-            {
-                let report = || report_problem(loader.function(), ProblemKind::ArgumentsNotSent, error);
-                self.runtime().task_scope().enter(report);
+        let (runtime, loading) = match self.begin_load(function, version, arguments) {
+            Ok(begun) => begun,
+            Err(error) => {
+                if error.kind() == ErrorKind::Decode {
+                    report_unreadable_arguments(self, function, &error);
+                }
+                return Err(error);
             }
-        })?;
+        };
         InScope::new(runtime.task_scope().answering_peer(), loading).await
     }
 }
 
-/// Reports why a function cannot answer another node.
+/// Reports that this node cannot deserialize the arguments that another node has sent for a function.
+fn report_unreadable_arguments(registry: &Registry, function: &str, why: &Error) {
+    let Some(loader) = registry.loader(function) else { return };
+    // `report_problem` looks at the current runtime, which need not be the one that serves the peers.
+    let scope = registry.runtime().task_scope();
+    scope.enter(|| report_problem(loader.function(), ProblemKind::ArgumentsNotSent, why));
+}
+
+/// Reports why a function cannot answer another node. Does nothing if the current runtime has no cache for
+/// the function.
 pub(crate) fn report_problem(site: &'static CallSite, kind: ProblemKind, why: &Error) {
     with_function(site, |state| {
-        if let Some((state, cache)) = state.and_then(|state| Some((state, state.cache.as_ref()?))) {
+        if let Some(state) = state
+            && let Some(cache) = &state.cache
+        {
             cache.engine.report_problem(Some(state.counters()), site.escaped_namespace(), kind, why);
         }
     });

@@ -45,8 +45,9 @@ pub(in crate::functions) struct Configured {
     /// Keeps `overrides` in force for the second tier.
     pub(in crate::functions) listed: Option<std::sync::Arc<Listed>>,
     pub(in crate::functions) batches_when_off: bool,
-    /// That of the environment variables, if the runtime has read any.
+    /// The prefix of the environment variables, if the runtime has read any.
     pub(in crate::functions) prefix: Option<Arc<str>>,
+    /// Set if a setting changes a refresh window, or the time to live of a function that has one.
     pub(in crate::functions) policy: Option<Box<LoadPolicy>>,
 }
 
@@ -57,27 +58,24 @@ impl FunctionState {
         configured: Configured,
         size: OwnSize,
     ) -> Self {
-        let space = KeySpace::of_function(position);
-        let bypassed = AtomicBool::new(false);
-        let (namespace, counters, batchers) = Default::default();
         Self {
             cache,
             expression_caches: None,
-            space,
-            namespace,
-            counters,
-            bypassed,
+            space: KeySpace::of_function(position),
+            namespace: OnceLock::new(),
+            counters: OnceLock::new(),
+            bypassed: AtomicBool::new(false),
             has_several_rows: AtomicBool::new(false),
             configured,
             size,
-            batchers,
+            batchers: Batchers::default(),
         }
     }
 
-    /// The counters of the function. Its cache includes them in its own.
+    /// The counters of the function, which its first call creates. Its cache includes them in its own.
     #[inline]
     pub(crate) fn counters(&self) -> &Arc<Counters> {
-        // Apart from `get_or_init`, so that each hit does not prepare its closure.
+        // `get_or_init` alone would do, but then each hit would prepare its closure.
         if let Some(counters) = self.counters.get() {
             return counters;
         }
@@ -101,6 +99,7 @@ impl FunctionState {
         self.bypassed.load(Ordering::Relaxed)
     }
 
+    /// Makes calls run the function without the cache, or ends that.
     pub(crate) fn bypass(&self, bypassed: bool) {
         self.bypassed.store(bypassed, Ordering::Relaxed);
     }
@@ -109,6 +108,7 @@ impl FunctionState {
         self.has_several_rows.load(Ordering::Relaxed)
     }
 
+    /// Remembers that the body has returned several rows for one key. An entry holds only one row.
     pub(crate) fn record_several_rows(&self) {
         self.has_several_rows.store(true, Ordering::Relaxed);
     }
@@ -118,10 +118,12 @@ impl FunctionState {
         self.configured.ttl
     }
 
+    /// What the variables of this runtime begin with, such as `HYDRACACHE_`. `None` if it has read none.
     pub(crate) fn prefix_of_variables(&self) -> Option<&str> {
         self.configured.prefix.as_deref()
     }
 
+    /// The setting `batch_when_off`.
     pub(crate) fn batches_when_off(&self) -> bool {
         self.configured.batches_when_off
     }

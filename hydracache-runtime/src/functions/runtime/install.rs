@@ -2,9 +2,9 @@
 
 use std::panic::Location;
 
+use super::{INSTALLED, Installed, Runtime, RuntimeBuilder, refuse};
 use crate::base::error::{Error, ErrorKind};
 use crate::functions::descriptors::loader::loaders;
-use crate::functions::runtime::{INSTALLED, Installed, Runtime, RuntimeBuilder, refuse};
 use crate::problem::Finding;
 
 impl RuntimeBuilder {
@@ -40,6 +40,7 @@ impl RuntimeBuilder {
                 ),
             ));
         }
+        // These steps reach beyond the runtime, so they wait until it is certain to be the installed one.
         runtime.switch_other_caches();
         runtime.serve_peers();
         Ok(runtime)

@@ -26,24 +26,34 @@ impl Runtime {
     /// }
     /// ```
     pub fn problems(&self) -> Vec<String> {
-        let plain = |problem: Problem| (problem.harm(), problem.to_string());
-        let mut all: Vec<_> = self.general_problems().into_iter().map(plain).collect();
+        let mut all: Vec<_> = self.general_problems().into_iter().map(unnamed).collect();
         for cache in self.caches().chain(&self.other_caches()) {
             let engine = &cache.engine;
-            all.extend(tier_problems(engine).into_iter().map(plain));
+            all.extend(tier_problems(engine).into_iter().map(unnamed));
             all.extend(tier_limitations(engine).into_iter().map(|text| (Harm::Loads, text)));
             all.extend(named(cache.name(), engine.direct_counters()));
             all.extend(engine.queries().all().flat_map(|query| named(&query.name, &query.counters)));
         }
         for (site, state) in self.functions() {
-            all.extend(state.known_counters().into_iter().flat_map(|counters| named(site.name(), counters)));
+            if let Some(counters) = state.known_counters() {
+                all.extend(named(site.name(), counters));
+            }
         }
         all.sort_by_key(|(harm, _)| *harm);
+        // The same text can come from two places, such as the problems and the limitations of a tier.
         let mut seen = HashSet::new();
-        all.iter().map(|(_, text)| without_secrets(text)).filter(|text| seen.insert(text.clone())).collect()
+        let mut distinct = Vec::new();
+        for (_, text) in &all {
+            let text = without_secrets(text);
+            if seen.insert(text.clone()) {
+                distinct.push(text);
+            }
+        }
+        distinct
     }
 
-    /// The problems that belong to no function and no cache.
+    /// The problems that belong to no function and no cache. Only the installed runtime gets those of the
+    /// process, so that tenants and tests stay apart.
     pub(crate) fn general_problems(&self) -> Vec<Problem> {
         let mut all = self.own_problems().all();
         if self.is_installed() {
@@ -57,11 +67,17 @@ impl Runtime {
     }
 }
 
+/// The harm and the text of a problem.
+fn unnamed(problem: Problem) -> (Harm, String) {
+    (problem.harm(), problem.to_string())
+}
+
+/// The harm and the text of each problem of a cache, a query or a function. The text begins with its `name`.
 fn named(name: &str, counters: &Counters) -> impl Iterator<Item = (Harm, String)> {
     counters.problems().into_iter().map(move |problem| (problem.harm(), format!("`{name}`: {problem}")))
 }
 
-/// Tells a developer who has no log what `install` would have refused.
+/// Tells a developer who has no log what `install` would have refused. A release build prints nothing.
 pub(super) fn print_without_log(refusals: &[Finding]) {
     if cfg!(debug_assertions) && tracing::dispatcher::get_default(tracing::Dispatch::is::<NoSubscriber>) {
         for refusal in refusals {

@@ -3,28 +3,35 @@
 
 use std::sync::LazyLock;
 
+use super::{INSTALLED, Runtime};
 use crate::base::error::Error;
 use crate::cache::HydraCache;
 use crate::cache::builder::LocalBuilder;
 use crate::engine::all_engines;
 use crate::functions::auditing;
 use crate::functions::config::HydraCacheConfig;
-use crate::functions::runtime::{INSTALLED, Runtime};
+use crate::functions::registry::submitted;
 
-/// Decides as long as no runtime is installed.
+/// The former path of this module, which the log filters of users name.
+const LOG_TARGET: &str = "hydracache_runtime::functions::process_caches";
+
+/// Whether the environment leaves caching on. This counts as long as no runtime is installed.
 static ENABLED_BY_ENVIRONMENT: LazyLock<bool> = LazyLock::new(|| {
     let mut problems = Vec::new();
     let is_enabled = HydraCacheConfig::from_environment().is_enabled(&mut problems);
     if !is_enabled {
         let problems: Vec<_> = problems.iter().map(ToString::to_string).collect();
-        tracing::warn!(target: "hydracache_runtime::functions::process_caches", ?problems, "the environment switches all caching off");
+        tracing::warn!(target: LOG_TARGET, ?problems, "the environment switches all caching off");
     }
     is_enabled
 });
 
 /// Whether the installed runtime, or else the environment, leaves caching switched on.
 pub fn is_caching_enabled() -> bool {
-    INSTALLED.get().map_or_else(|| *ENABLED_BY_ENVIRONMENT, |installed| installed.runtime.is_enabled())
+    match INSTALLED.get() {
+        Some(installed) => installed.runtime.is_enabled(),
+        None => *ENABLED_BY_ENVIRONMENT,
+    }
 }
 
 impl LocalBuilder {
@@ -35,7 +42,7 @@ impl LocalBuilder {
     /// [`Configuration`](crate::ErrorKind::Configuration) for invalid settings.
     /// [`Backend`](crate::ErrorKind::Backend) if the thread for the invalidation bus cannot be started.
     pub fn try_build(self) -> Result<HydraCache, Error> {
-        crate::functions::registry::submitted::register_all_entities();
+        submitted::register_all_entities();
         let cache = self.start()?;
         if !cache.engine.config().is_standalone && !is_caching_enabled() {
             cache.engine.switch_off();
@@ -59,11 +66,16 @@ impl Runtime {
     /// Applies `enabled = false` and `audit` to the caches that were built before this runtime was installed.
     pub(in crate::functions) fn switch_other_caches(&self) {
         if let Some(audit) = self.audit() {
+            // Caches that are built from now on take their audit from there.
             auditing::OF_PROCESS.get_or_init(|| audit.clone());
-            self.other_caches().iter().for_each(|cache| auditing::start(&cache.engine, Some(audit)));
+            for cache in &self.other_caches() {
+                auditing::start(&cache.engine, Some(audit));
+            }
         }
         if !self.is_enabled() {
-            self.other_caches().iter().for_each(|cache| cache.engine.switch_off());
+            for cache in &self.other_caches() {
+                cache.engine.switch_off();
+            }
         }
     }
 }

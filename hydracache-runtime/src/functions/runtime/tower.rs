@@ -7,8 +7,8 @@ use std::task::{Context, Poll};
 use tower_layer::Layer;
 use tower_service::Service;
 
+use super::Runtime;
 use crate::engine::InScope;
-use crate::functions::runtime::Runtime;
 
 /// Runs each request in the [`Runtime`] that a closure chooses for it. Annotated functions then use the
 /// caches of that runtime.
@@ -71,6 +71,7 @@ where
 
     fn call(&mut self, request: Request) -> ScopeFuture<Inner::Future> {
         let scope = (self.choose)(&request).task_scope();
+        // A service may already call annotated functions in `call`, before its future is polled.
         let response = scope.clone().enter(|| self.inner.call(request));
         ScopeFuture(InScope::new(scope, response))
     }
