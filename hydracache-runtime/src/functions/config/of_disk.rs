@@ -4,7 +4,9 @@ use super::Setting;
 use crate::cache::builder::LocalBuilder;
 use crate::problem::{Finding, finding};
 
-/// `None` after a problem, which is added to the list.
+/// The builder with the setting `disk` or `disk_max_bytes`.
+///
+/// Returns `None` after a problem, which is added to the list.
 #[cfg(feature = "disk")]
 pub(super) fn changed(
     builder: LocalBuilder,
@@ -37,24 +39,27 @@ pub(super) fn changed(
     Some(builder.tier(changed))
 }
 
-/// Reads a path. No shell has expanded a `~` in a file, or in quotes.
+/// Reads a path, and expands a leading `~`. No shell has done that in a file, or in quotes.
 #[cfg(feature = "disk")]
 fn folder(value: &super::value::Value) -> Result<std::path::PathBuf, Finding> {
     let text = value.to_string();
-    if text.starts_with(['$', '%'])
-        || (text.starts_with('~') && !std::path::Path::new(&text).starts_with("~"))
-    {
+    let has_variable = text.starts_with(['$', '%']);
+    // `Path::starts_with` compares whole components, so this is `~anna/cache`, but not `~/cache`.
+    let has_other_home = text.starts_with('~') && !std::path::Path::new(&text).starts_with("~");
+    if has_variable || has_other_home {
         return Err(finding!(
             "nothing expands `{text}`",
             fix = "write the whole path, or begin it with `~/`"
         ));
     }
+    // Whoever writes `off` or `true` takes the setting for a switch, and wants no folder of that name.
     if text.is_empty() || text.eq_ignore_ascii_case("none") || value.boolean().is_ok() {
         return Err(finding!(
             "`{text}` is not a folder",
             fix = "name one, such as `.cache`, or remove this setting"
         ));
     }
+    // In TOML, the `\t` of `"C:\temp"` is a tab. Bytes that are not UTF-8 were replaced when they were read.
     if text.contains(|letter: char| letter.is_control() || letter == char::REPLACEMENT_CHARACTER) {
         return Err(finding!(
             "{text:?} has characters that cannot be read",
