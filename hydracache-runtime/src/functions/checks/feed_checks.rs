@@ -1,8 +1,8 @@
 //! Reports the functions that a change feed misses, and withdraws that when the triggers are completed.
 
+use super::feed_gaps::{Feed, Gap, ReportedTag};
 use crate::base::sync::Arc;
 use crate::cache::HydraCache;
-use crate::functions::checks::feed_gaps::{Feed, Gap, ReportedTag};
 use crate::functions::descriptors::call_site::CallSite;
 use crate::functions::runtime::{INSTALLED, Runtime, scoped};
 use crate::problem::report;
@@ -11,8 +11,10 @@ use crate::sharing::add_triggers;
 /// What one follower knows of the annotated functions on its caches.
 #[derive(Debug)]
 pub struct FeedCheck {
+    /// The runtime of the scope in which the follower was started. `None` stands for the installed one.
     runtime: Option<Runtime>,
     reported: Vec<ReportedTag>,
+    /// Computed from `reported`, and kept until the triggers change.
     suspects: Vec<Suspect>,
 }
 
@@ -21,7 +23,7 @@ pub struct FeedCheck {
 struct Suspect {
     site: &'static CallSite,
     cache: HydraCache,
-    /// Among the functions of the runtime.
+    /// The position of the function among those of the runtime.
     position: usize,
     gaps: Vec<Gap>,
 }
@@ -40,27 +42,38 @@ impl FeedCheck {
             }
         }
         let installed = INSTALLED.get().map(|installed| &installed.runtime);
+        // The follower calls this again and again. So it can wait for a runtime, instead of creating the
+        // default one, which would make a later `install` fail.
         let Some(runtime) = self.runtime.as_ref().or(installed).cloned() else { return };
         if reported != self.reported {
             let now = suspects(&runtime, &reported, caches);
-            self.suspects
-                .iter()
-                .filter(|old| !now.iter().any(|new| new.is_same(old)))
-                .for_each(Suspect::withdraw);
+            for old in &self.suspects {
+                let remains = now.iter().any(|new| new.is_same(old));
+                if !remains {
+                    old.withdraw();
+                }
+            }
             self.suspects = now;
             self.reported = reported;
         }
-        self.suspects.iter().for_each(|suspect| suspect.examine(&runtime));
+        // Also with the same triggers, because a function may have had its first load since the last run.
+        for suspect in &self.suspects {
+            suspect.examine(&runtime);
+        }
     }
 }
 
+/// The functions on one of `caches` that the `reported` triggers do not reach.
 fn suspects(runtime: &Runtime, reported: &[ReportedTag], caches: &[HydraCache]) -> Vec<Suspect> {
     let feed = Feed::new(reported);
     let mut all = Vec::new();
     for (position, (site, state)) in runtime.functions().enumerate() {
         let Some(cache) = &state.cache else { continue };
         let is_followed = caches.iter().any(|followed| Arc::ptr_eq(&followed.engine, &cache.engine));
-        let gaps = if is_followed { feed.gaps_of(site) } else { Vec::new() };
+        if !is_followed {
+            continue;
+        }
+        let gaps = feed.gaps_of(site);
         if !gaps.is_empty() {
             all.push(Suspect { site, cache: cache.clone(), position, gaps });
         }
@@ -73,17 +86,19 @@ impl Suspect {
         std::ptr::eq(self.site, other.site) && self.gaps == other.gaps
     }
 
+    /// Reports or withdraws the problems of the function, once it has loaded a value.
+    ///
     /// Only a load shows whether the function reads other cached values, through which the triggers may reach
     /// it.
     fn examine(&self, runtime: &Runtime) {
         let counters = runtime.functions().nth(self.position).and_then(|(_, state)| state.known_counters());
-        match counters.and_then(|counters| counters.loaded_values.any_is_made_of_others()) {
-            None => {}
-            Some(true) => self.withdraw(),
-            Some(false) => {
-                for Gap { kind, finding } in &self.gaps {
-                    report!(self.cache.engine.problems(), *kind, self.site.name(), finding = finding);
-                }
+        let Some(counters) = counters else { return };
+        let Some(reads_others) = counters.loaded_values.any_is_made_of_others() else { return };
+        if reads_others {
+            self.withdraw();
+        } else {
+            for Gap { kind, finding } in &self.gaps {
+                report!(self.cache.engine.problems(), *kind, self.site.name(), finding = finding);
             }
         }
     }

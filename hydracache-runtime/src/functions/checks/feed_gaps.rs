@@ -53,16 +53,20 @@ impl<'a> Feed<'a> {
         Self { followed, tags, writes: submitted::invalidators() }
     }
 
+    /// One gap for each followed table whose writes should reach the function, but do not.
     pub(in crate::functions) fn gaps_of(&self, site: &CallSite) -> Vec<Gap> {
         let has_computed_tags =
             site.has_tags_of_value() || site.stated_tags().any(|tag| TagTemplate::new(tag).is_unknown());
-        // A generic function may return any entity.
+        // Nothing is reported where the attribute does not show all tags: an expression may give any tag, a
+        // generic function may return any entity, and a function with `entries` has the tags of another one.
         if has_computed_tags || site.value_type().is_none() || site.shares_entries() {
             return Vec::new();
         }
         self.followed.iter().filter_map(|followed| self.gap(site, followed)).collect()
     }
 
+    /// The gap between one function and one table. `None` if the triggers of the table reach the function, or
+    /// if nothing connects the two.
     fn gap(&self, site: &CallSite, followed: &Followed<'_>) -> Option<Gap> {
         if states_any(site, &followed.tags) {
             return None;
@@ -81,11 +85,10 @@ impl<'a> Feed<'a> {
         }
     }
 
+    /// The gap of a function that an annotated write of the table names. That shows that the function depends
+    /// on the table, although it has no tag that the triggers invalidate.
     fn named_only_by_a_write(&self, site: &CallSite, followed: &Followed<'_>) -> Option<Gap> {
-        let mut of_table = self.writes.iter().filter(|write| self.changes_table(write, followed));
-        let (write, target) = of_table.find_map(|write| {
-            Some((write, write.targets().iter().find(|target| submitted::means(write, target, site))?))
-        })?;
+        let (write, target) = self.first_write_that_names(site, followed)?;
         let Followed { table, row_tag, .. } = followed;
         let entity = followed.entity.entity();
         let function = site.function();
@@ -94,6 +97,23 @@ impl<'a> Feed<'a> {
             fix = "state `{entity}:*` in the `tags` of `{function}`, or `{row_tag}` if it depends on one row"
         );
         Some(Gap { kind: ProblemKind::FeedMissesFunction, finding })
+    }
+
+    /// The first write of the table that names the function, with the target by which it does.
+    fn first_write_that_names(
+        &self,
+        site: &CallSite,
+        followed: &Followed<'_>,
+    ) -> Option<(&'static Invalidator, &'static str)> {
+        for &write in &self.writes {
+            if self.changes_table(write, followed)
+                && let Some(target) =
+                    write.targets().iter().find(|target| submitted::means(write, target, site))
+            {
+                return Some((write, target));
+            }
+        }
+        None
     }
 
     /// Whether an attribute of the same function names a row of the table, or its collection.
@@ -109,21 +129,28 @@ impl<'a> Feed<'a> {
 }
 
 impl<'a> Followed<'a> {
+    /// `None` if the entity has no table, or if no trigger of that table reports its rows.
     fn new(entity: &'static EntityDescriptor, reported: &'a [ReportedTag]) -> Option<Self> {
+        // The triggers name a table without its schema.
         let table = entity.table()?.rsplit('.').next()?;
         let row_tag = format!("{}:{{id}}", entity.entity());
         let of_table = reported.iter().filter(|tag| tag.table == table).map(|tag| tag.template.as_str());
         let tags: Vec<_> = of_table.chain(entity.collection()).collect();
-        tags.contains(&row_tag.as_str()).then_some(Self { entity, table, row_tag, tags })
+        let has_triggers = tags.contains(&row_tag.as_str());
+        if has_triggers { Some(Self { entity, table, row_tag, tags }) } else { None }
     }
 
-    /// For a function that states none of the reported tags.
+    /// The gap of a function that states an additional tag of the entity, such as `team:{team}`. The caller
+    /// has checked that the function states none of the tags that the triggers report.
     fn missing_tag(&self, site: &CallSite) -> Option<Gap> {
         let tag = self.entity.tags().iter().find(|tag| states_any(site, &[tag]))?;
         Some(self.gap_of_tag(tag, &format!("{site} states")))
     }
 
-    /// A list inside an entity gets a new row only through the tag of that entity.
+    /// The gap of a function that returns a list of these rows inside another entity, the holder.
+    ///
+    /// Such a list gets a new row only through the tag of its holder, so the triggers must report that tag
+    /// too.
     fn missing_holder(&self, site: &CallSite) -> Option<Gap> {
         let mut fields = site.shown_fields();
         fields.retain(|field| field.is_list && field.entity == self.entity.entity());
@@ -142,6 +169,7 @@ impl<'a> Followed<'a> {
         None
     }
 
+    /// The gap of a tag that the triggers do not report. `who_needs` begins the sentence.
     fn gap_of_tag(&self, tag: &str, who_needs: &str) -> Gap {
         let table = self.table;
         let name = self.entity.type_name();
@@ -153,11 +181,15 @@ impl<'a> Followed<'a> {
     }
 }
 
+/// Whether the attribute or the module of a function has a tag that may be one of `templates`.
 fn states_any(site: &CallSite, templates: &[&str]) -> bool {
     site.stated_tags().any(|own| templates.iter().any(|template| may_be_same(own, template)))
 }
 
-/// Values are escaped, so `book:{id}` is never `book:{id}:reviews`.
+/// Whether two templates can give the same tag.
+///
+/// A `:` in a value is escaped, so both need the same number of segments: `book:{id}` is never
+/// `book:{id}:reviews`.
 fn may_be_same(one: &str, other: &str) -> bool {
     one.matches(':').count() == other.matches(':').count()
         && TagTemplate::new(one).meets(&TagTemplate::new(other))

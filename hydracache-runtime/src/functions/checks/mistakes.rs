@@ -37,6 +37,7 @@ impl Mistake {
     }
 }
 
+/// Reports each mistake that an attribute of the program has submitted.
 pub(in crate::functions) fn report_all(problems: &Problems) {
     for Mistake { function, location, found } in inventory::iter::<Mistake> {
         let place = format!("`{function}` ({}:{})", location.file(), location.line());

@@ -16,28 +16,8 @@ use crate::problem::{Finding, finding};
 /// Only tags that are similar to a known one are reported if others may exist: if an expression creates tags,
 /// or if the tags of other processes are invalidated over a bus (`has_bus`).
 pub(in crate::functions) fn problems(manual: &[String], has_bus: bool) -> Vec<(&'static str, Finding)> {
-    let mut written = Vec::new();
-    let mut carried = Vec::new();
-    for site in submitted::functions() {
-        for tag in site.stated_tags() {
-            written.push(tag.to_owned());
-        }
-        for entity in site.entities_of_rows() {
-            add_tags_of_rows(&mut carried, entity);
-        }
-    }
-    for entity in submitted::entities() {
-        add_tags_of_entity(&mut written, entity);
-    }
-    for tag in manual {
-        written.push(tag.clone());
-        if let Some(entity) = shorthand::entity_of_any_row(tag) {
-            add_tags_of_rows(&mut carried, entity);
-        }
-    }
-    for tag in &written {
-        carried.append(&mut TagTemplate::all_of(tag));
-    }
+    let KnownTags { written, mut carried } = KnownTags::of_program(manual);
+    // An unknown template fits every tag, so it would hide even a clear misspelling.
     let has_unknown = carried.iter().any(TagTemplate::is_unknown);
     carried.retain(|tag| !tag.is_unknown());
     let may_exist = has_bus || has_unknown;
@@ -64,6 +44,43 @@ pub(in crate::functions) fn problems(manual: &[String], has_bus: bool) -> Vec<(&
     problems
 }
 
+/// The tags that the entries of this program can have.
+struct KnownTags {
+    /// As they stand in the source code, for suggestions.
+    written: Vec<String>,
+    /// The templates of the written tags, and of the rows that a function depends on without naming each.
+    carried: Vec<TagTemplate>,
+}
+
+impl KnownTags {
+    /// The tags of all functions and entities, and the `manual` ones.
+    fn of_program(manual: &[String]) -> Self {
+        let mut written = Vec::new();
+        let mut carried = Vec::new();
+        for site in submitted::functions() {
+            for tag in site.stated_tags() {
+                written.push(tag.to_owned());
+            }
+            for entity in site.entities_of_rows() {
+                add_tags_of_rows(&mut carried, entity);
+            }
+        }
+        for entity in submitted::entities() {
+            add_tags_of_entity(&mut written, entity);
+        }
+        for tag in manual {
+            written.push(tag.clone());
+            if let Some(entity) = shorthand::entity_of_any_row(tag) {
+                add_tags_of_rows(&mut carried, entity);
+            }
+        }
+        for tag in &written {
+            carried.append(&mut TagTemplate::all_of(tag));
+        }
+        Self { written, carried }
+    }
+}
+
 impl CallSite {
     /// The templates of its attribute, of its module, of the entities that it returns, and of the rows in
     /// those.
@@ -75,7 +92,7 @@ impl CallSite {
         all
     }
 
-    /// The same without the rows inside its entities.
+    /// As [`carried_tags`](Self::carried_tags), without the rows inside its entities.
     pub(in crate::functions) fn own_tags(&self) -> Vec<TagTemplate> {
         let mut all = Vec::new();
         for tag in self.stated_tags() {
@@ -103,8 +120,11 @@ impl CallSite {
     pub(in crate::functions) fn entities_of_any_row(&self) -> Vec<&'static str> {
         let mut names = Vec::new();
         for written in self.stated_tags() {
+            // A plain tag has no quotes, and stays whole. The source text of a closure falls apart into its
+            // string literals and the code between them.
             for text in written.split('"') {
                 if let Some(name) = shorthand::entity_of_any_row(text)
+                    // A placeholder, as in `{kind}:*`, names no entity before the call.
                     && !name.bytes().any(|byte| matches!(byte, b'{' | b'}'))
                 {
                     names.push(name);
@@ -114,7 +134,7 @@ impl CallSite {
         names
     }
 
-    /// Those entities, and the ones inside the entity that it returns.
+    /// The [`entities_of_any_row`](Self::entities_of_any_row), and those inside the entity that it returns.
     pub(in crate::functions) fn entities_of_rows(&self) -> Vec<&'static str> {
         let mut names = self.entities_of_any_row();
         for field in &self.shown_fields() {
@@ -153,12 +173,20 @@ pub(crate) fn may_be_formatted(start: &str) -> bool {
     let of_writes = submitted::invalidators().into_iter().flat_map(|write| write.tags());
     let wanted = TagTemplate::starting_with(start);
     let name = start.split(':').next().unwrap_or_default();
-    of_reads.chain(of_writes).filter(|written| written.contains(name)).any(|written| {
-        let all = TagTemplate::all_of(written);
-        let is_formatted = |literal: &TagTemplate| !literal.is_unknown() && literal.meets(&wanted);
-        // The body of a function such as `item_tag` cannot be seen.
-        all[0].is_unknown() && (all.iter().any(is_formatted) || written.contains(&format!("{name}_tag")))
-    })
+    let mut with_name = of_reads.chain(of_writes).filter(|written| written.contains(name));
+    with_name.any(|written| may_format(written, name, &wanted))
+}
+
+/// Whether `written` is an expression that may format a tag like `wanted`, whose first segment is `name`.
+fn may_format(written: &str, name: &str, wanted: &TagTemplate) -> bool {
+    let all = TagTemplate::all_of(written);
+    let is_expression = all[0].is_unknown();
+    if !is_expression {
+        return false;
+    }
+    let has_fitting_literal = all.iter().any(|literal| !literal.is_unknown() && literal.meets(wanted));
+    // The body of a function such as `item_tag` cannot be seen, so its name must do.
+    has_fitting_literal || written.contains(&format!("{name}_tag"))
 }
 
 /// Adds the tags that name one row of an entity, and all its rows.
@@ -169,6 +197,7 @@ fn add_tags_of_rows(all: &mut Vec<TagTemplate>, entity: &str) {
     }
 }
 
+/// Adds the tags that the derive gives each row, as they are written: its id, its collection and the others.
 fn add_tags_of_entity(all: &mut Vec<String>, entity: &EntityDescriptor) {
     all.push(format!("{}:{{id}}", entity.entity()));
     for tag in entity.collection().as_slice().iter().chain(entity.tags()) {

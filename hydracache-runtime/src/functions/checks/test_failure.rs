@@ -28,7 +28,7 @@ impl TestFailure {
     }
 }
 
-/// Fails the test to which this thread belongs, if there is one.
+/// Makes the test of this thread fail at its end, if there is one. The test keeps only its first message.
 pub(crate) fn report(message: &str) {
     if let Ok(Some(test)) = OF_THREAD.try_with(|test| test.borrow().clone()) {
         test.0.get_or_init(|| message.to_owned());

@@ -24,10 +24,11 @@ pub enum ValueView {
 }
 
 impl ValueView {
-    /// `None` if there are no threads, or if the value does not answer in time.
+    /// The parts of the value of an entry. `None` if there are no threads, or if the value does not answer in
+    /// time.
     ///
-    /// The program may never call these traits itself, and they may take a lock that the caller holds. So
-    /// they run on another thread.
+    /// The program may never call `Debug` or `Serialize` itself, and they may take a lock that the caller
+    /// holds. So they run on another thread, and the caller waits only for [`PATIENCE`].
     pub(in crate::functions) fn parts_of(self, entry: &Arc<Entry>) -> Option<Parts> {
         let entry = Arc::clone(entry);
         // A channel would park the caller, and could swallow the wake-up of an executor that parks too.
@@ -35,17 +36,19 @@ impl ValueView {
         let of_thread = Arc::clone(&answer);
         let work = move || {
             let parts = self.read(entry.value());
-            // Before the caller goes on, so that this thread does not keep the value alive.
+            // The entry is dropped before the caller goes on, so that this thread does not keep the value
+            // alive.
             drop(entry);
-            if let Ok(mut slot) = of_thread.0.lock() {
+            let (slot, is_filled) = &*of_thread;
+            if let Ok(mut slot) = slot.lock() {
                 *slot = Some(parts);
             }
-            of_thread.1.notify_one();
+            is_filled.notify_one();
         };
         start_thread("hydracache-rows", Box::new(work)).ok()?;
         let (slot, is_filled) = &*answer;
-        let (mut slot, _) =
-            is_filled.wait_timeout_while(slot.lock().ok()?, PATIENCE, |slot| slot.is_none()).ok()?;
+        let slot = slot.lock().ok()?;
+        let (mut slot, _) = is_filled.wait_timeout_while(slot, PATIENCE, |slot| slot.is_none()).ok()?;
         slot.take()
     }
 
@@ -61,12 +64,13 @@ impl ValueView {
 pub(in crate::functions) enum Parts {
     /// `None` if the text is too large, or `Debug` has panicked.
     Printed(Option<View>),
-    /// Each with the number of its fields.
+    /// The name of each struct in the value, with the number of its fields.
     Structs(Vec<(&'static str, usize)>),
 }
 
 impl Parts {
-    /// Another type may have the same name, so the fields must fit too.
+    /// Whether the value has a row of the entity. Another type may have the same name, so the fields must fit
+    /// too.
     pub(in crate::functions) fn contain(&self, entity: &EntityDescriptor) -> bool {
         let name = entity.type_name();
         let fields = entity.facts.fields;

@@ -9,6 +9,7 @@ use crate::functions::registry::submitted;
 use crate::functions::suggestion::did_you_mean;
 use crate::problem::{Finding, ProblemKind, Problems, finding};
 
+/// Reports each function with a tag such as `usr:*` whose name is probably misspelled.
 pub(super) fn check_reads(problems: &Problems) {
     let entities = submitted::entities();
     for site in submitted::functions() {
@@ -20,6 +21,8 @@ pub(super) fn check_reads(problems: &Problems) {
     }
 }
 
+/// Reports each write with a tag such as `user:*` that reaches nothing.
+///
 /// On a write, `user:*` reaches the tag of a single user only through the collection of a derived entity.
 pub(super) fn check_writes(problems: &Problems) {
     for write in writes() {
@@ -37,15 +40,19 @@ pub(super) fn check_writes(problems: &Problems) {
     }
 }
 
-/// A program whose reads state `name:*` uses that tag as its own.
+/// Whether some function has the tag of a single row of `name`, and none has `name:*`.
+///
+/// If a function states `name:*`, the program uses that text as a tag of its own, and the write reaches it.
 fn is_only_on_single_rows(name: &str) -> bool {
-    let has_row = |site: &&CallSite| {
-        let is_of_row = |tag: &str| tag.strip_prefix(name).is_some_and(|rest| rest.starts_with(":{"));
-        site.entity().is_some_and(|own| own.name == name) || site.stated_tags().any(is_of_row)
-    };
-    let is_stated = |site: &&CallSite| site.entities_of_any_row().contains(&name);
     let functions = submitted::functions();
-    functions.iter().any(has_row) && !functions.iter().any(is_stated)
+    functions.iter().any(|site| has_tag_of_row(site, name))
+        && !functions.iter().any(|site| site.entities_of_any_row().contains(&name))
+}
+
+/// Whether a function returns the entity `name`, or states a tag such as `name:{id}`.
+fn has_tag_of_row(site: &CallSite, name: &str) -> bool {
+    site.entity().is_some_and(|own| own.name == name)
+        || site.stated_tags().any(|tag| tag.strip_prefix(name).is_some_and(|rest| rest.starts_with(":{")))
 }
 
 /// Describes a name that no write has, and that resembles a derived entity or its collection.
@@ -55,16 +62,19 @@ fn misspelled(site: &CallSite, name: &str, entities: &[&EntityDescriptor]) -> Op
     if is_known || writes().any(|write| write.may_name(&rows)) {
         return None;
     }
-    let resembles = |entity: &&&EntityDescriptor| {
-        entity.collection() == Some(name) || did_you_mean(name, [entity.entity()].into_iter()).is_some()
-    };
-    let meant = entities.iter().find(resembles)?.entity();
+    let meant = entities.iter().find(|entity| resembles(name, entity))?.entity();
     Some(finding!(
         "{site} states `{name}:*`, but no entity and no annotated write has that name",
         fix = "write `{meant}:*`"
     ))
 }
 
+/// Whether `name` is the collection of the entity, or is close to its name.
+fn resembles(name: &str, entity: &EntityDescriptor) -> bool {
+    entity.collection() == Some(name) || did_you_mean(name, [entity.entity()].into_iter()).is_some()
+}
+
+/// Whether an additional tag of the entity, such as `team:{team}`, fits `wanted`.
 fn has_tag(entity: &EntityDescriptor, wanted: &TagTemplate) -> bool {
     entity.tags().iter().any(|tag| TagTemplate::new(tag).meets(wanted))
 }

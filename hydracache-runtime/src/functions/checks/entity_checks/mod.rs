@@ -19,7 +19,10 @@ use crate::functions::entity::{EntityDescriptor, EntityFacts};
 use crate::functions::registry::submitted;
 use crate::problem::{Finding, ProblemKind, Problems, report};
 
-/// The attributes of one function.
+/// The former path of these checks, which the log filters of users name.
+const LOG_TARGET: &str = "hydracache_runtime::functions::tags";
+
+/// An annotated write: all `#[invalidates]` and `#[cache_put]` attributes of one function.
 #[derive(Clone, Copy)]
 struct Write<'a>(&'a [&'static Invalidator]);
 
@@ -33,16 +36,20 @@ impl Write<'_> {
         self.0.iter().flat_map(|attribute| attribute.tags()).copied()
     }
 
+    /// The first of its tags that names one row of the entity.
     fn row_tag(self, entity: &EntityDescriptor) -> Option<&'static str> {
         self.tags().find(|tag| is_row_tag(tag, entity))
     }
 
-    /// Whether it names the function, or may name one of these tags.
+    /// Whether the write names the function, or may name one of these tags.
     fn may_reach(self, site: &CallSite, tags: &[TagTemplate]) -> bool {
-        let names_it = |one: &&Invalidator| one.targets().iter().any(|it| submitted::means(one, it, site));
-        self.0.iter().any(names_it) || self.may_name(tags)
+        let names_function = self.0.iter().any(|attribute| {
+            attribute.targets().iter().any(|target| submitted::means(attribute, target, site))
+        });
+        names_function || self.may_name(tags)
     }
 
+    /// Whether a tag of the write can be equal to one of these.
     fn may_name(self, tags: &[TagTemplate]) -> bool {
         self.tags().map(TagTemplate::new).any(|tag| tags.iter().any(|other| other.meets(&tag)))
     }
@@ -51,10 +58,13 @@ impl Write<'_> {
 /// All annotated writes of the program.
 fn writes() -> impl Iterator<Item = Write<'static>> + Clone {
     static ATTRIBUTES: LazyLock<Vec<&'static Invalidator>> = LazyLock::new(submitted::invalidators);
-    let function = |one: &Invalidator| (one.module(), one.function());
-    ATTRIBUTES.chunk_by(move |one, next| function(one) == function(next)).map(Write)
+    // The attributes are sorted by source location, so those of one function follow each other.
+    ATTRIBUTES
+        .chunk_by(|one, next| one.module() == next.module() && one.function() == next.function())
+        .map(Write)
 }
 
+/// Whether a template is the name of the entity and a placeholder, as in `user:{id}`.
 fn is_row_tag(tag: &str, entity: &EntityDescriptor) -> bool {
     let id = tag.strip_prefix(entity.entity()).and_then(|rest| rest.strip_prefix(':'));
     id.is_some_and(|id| id.starts_with('{') && id.ends_with('}'))
@@ -67,14 +77,16 @@ impl EntityDescriptor {
     }
 }
 
-/// The checks at the start.
+/// The checks at the start of the program.
 pub(in crate::functions) fn check(problems: &Problems) {
     any_row::check_writes(problems);
+    // Each descriptor points to `check_all_writes`, so that a program without entities does not link it.
     if let Some(any) = inventory::iter::<EntityDescriptor>.into_iter().next() {
         (any.check_writes)(problems);
     }
 }
 
+/// The checks at the start that only a program with derived entities needs.
 fn check_all_writes(problems: &Problems) {
     for entity in submitted::entities() {
         for write in writes() {
@@ -87,5 +99,5 @@ fn check_all_writes(problems: &Problems) {
 }
 
 fn report(problems: &Problems, kind: ProblemKind, subject: &str, finding: &Finding) {
-    report!(target: "hydracache_runtime::functions::tags", problems, kind, subject, finding = finding);
+    report!(target: LOG_TARGET, problems, kind, subject, finding = finding);
 }

@@ -17,7 +17,8 @@ use crate::problem::{OF_PROCESS, ProblemKind, finding};
 #[derive(Debug)]
 struct Suspect {
     entity: &'static EntityDescriptor,
-    /// `None`: the program has no annotated write of a row, and nothing at all reaches the function.
+    /// The write that misses the function. `None` if the program has no annotated write of a row, and nothing
+    /// at all reaches the function.
     write: Option<String>,
 }
 
@@ -28,7 +29,7 @@ struct Search {
     is_given_up: AtomicBool,
 }
 
-/// For each function of the registry. They begin at its first value.
+/// One search for each function of the registry. A search begins at the first value of its function.
 static SEARCHES: LazyLock<Vec<OnceLock<Search>>> =
     LazyLock::new(|| submitted::functions().iter().map(|_| OnceLock::new()).collect());
 
@@ -36,22 +37,25 @@ static SEARCHES: LazyLock<Vec<OnceLock<Search>>> =
 pub(super) fn check(position: usize, entry: &Arc<Entry>) {
     let site = submitted::functions()[position];
     let search = SEARCHES[position]
-        .get_or_init(|| Search { suspects: check_signature(site), is_given_up: false.into() });
+        .get_or_init(|| Search { suspects: check_signature(site), is_given_up: AtomicBool::new(false) });
     // The view runs code of the user, so a function that all writes reach is left alone.
     if search.suspects.is_empty() || search.is_given_up.load(Ordering::Relaxed) {
         return;
     }
     let Some(view) = site.facts.view else { return };
     let Some(parts) = view.parts_of(entry) else {
-        return search.is_given_up.store(true, Ordering::Relaxed);
+        search.is_given_up.store(true, Ordering::Relaxed);
+        return;
     };
     for suspect in search.suspects.iter().filter(|suspect| parts.contain(suspect.entity)) {
         report_hidden(site, suspect);
     }
 }
 
-/// Reports what the attribute and the type show. Returns the entities that only a value can show.
+/// Reports the problems that the attribute and the type of a function show. Returns the entities for which
+/// its values must be searched.
 fn check_signature(site: &CallSite) -> Box<[Suspect]> {
+    // With `independent`, the author has accepted that the value lags behind what it is made of.
     if site.is_independent() {
         return Box::default();
     }
@@ -59,15 +63,17 @@ fn check_signature(site: &CallSite) -> Box<[Suspect]> {
     let mut suspects = Vec::new();
     for entity in submitted::entities() {
         read.check_lists(entity);
-        match read.suspect(entity) {
-            Some(suspect) if site.entity().is_none() && site.has_in_its_type(entity) => {
-                report_hidden(site, &suspect);
-            }
-            suspect => {
-                read.check_summary(entity);
-                suspects.extend(suspect);
-            }
+        let suspect = read.suspect(entity);
+        if let Some(suspect) = &suspect
+            && site.entity().is_none()
+            && site.has_in_its_type(entity)
+        {
+            // A type such as `Page<User>` already shows the rows, so no value needs to be searched.
+            report_hidden(site, suspect);
+            continue;
         }
+        read.check_summary(entity);
+        suspects.extend(suspect);
     }
     suspects.into()
 }
@@ -77,6 +83,7 @@ struct Read<'a> {
     site: &'a CallSite,
     shown: Vec<ShownField>,
     reaching: Vec<Write<'static>>,
+    /// All other writes.
     missing: Vec<Write<'static>>,
 }
 
@@ -98,15 +105,21 @@ impl<'a> Read<'a> {
             || self.shown.iter().any(|field| field.entity == entity.entity())
     }
 
+    /// `Some` if rows of the entity in a value of the function would be old after a write.
+    ///
     /// A function with tags of its own is right as long as each write of a row also names one of them.
     fn suspect(&self, entity: &'static EntityDescriptor) -> Option<Suspect> {
         let write = self.missing_write(entity);
         let is_never_reached = self.reaching.is_empty() && !self.site.has_tags();
         let is_suspect = !self.finds(entity) && (write.is_some() || is_never_reached);
-        is_suspect.then(|| Suspect { entity, write: write.map(|write| write.first_attribute().to_string()) })
+        if !is_suspect {
+            return None;
+        }
+        Some(Suspect { entity, write: write.map(|write| write.first_attribute().to_string()) })
     }
 
-    /// A function such as a count has the tag of the collection, although the writes name only rows.
+    /// Reports a function, such as a count, that has the tag of the collection although the writes name only
+    /// rows. The tag of a row does not reach it, because it returns no rows.
     fn check_summary(&self, entity: &EntityDescriptor) {
         let Self { site, .. } = self;
         let Some(collection) = entity.collection() else { return };
@@ -123,7 +136,8 @@ impl<'a> Read<'a> {
         }
     }
 
-    /// A list inside an entity gets a new member only from a write that names that entity.
+    /// Reports a list of these rows inside another entity, the holder, if no write names the holder. Such a
+    /// list gets a new row only through the tag of its holder.
     fn check_lists(&self, entity: &EntityDescriptor) {
         let Self { site, .. } = self;
         if !self.reaching.is_empty() {
@@ -150,6 +164,7 @@ impl<'a> Read<'a> {
     }
 }
 
+/// Reports a function whose values contain rows without having their tags.
 fn report_hidden(site: &CallSite, Suspect { entity, write }: &Suspect) {
     let missed = write.as_ref().map(|write| format!(", and {write} does not reach them")).unwrap_or_default();
     let path = entity.path();

@@ -8,16 +8,17 @@ use crate::functions::registry::submitted;
 use crate::key::tag::shorthand;
 use crate::problem::{Finding, finding};
 
-/// What a function needs from a write that names a row, but no longer the collection.
+/// What a function would need if a write named only its row, and no longer the collection.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Need {
-    /// It lacks the tag of the collection, or is a list that the tag of any row ends.
+    /// The function lacks the tag of the collection, or is a list that the tag of any row ends.
     Nothing,
-    /// It returns the row that its tag names.
+    /// The function returns the row that its tag names, so the tag of the row is enough.
     OwnRow,
-    /// Its tags are computed, or it returns one row that may be, for example, the newest.
+    /// The tags are computed, or the function returns one row that may be, for example, the newest.
     Unknown,
-    /// Only the collection ends it after the write of another row: a count, or a list with a narrower tag.
+    /// Only the collection ends the value after the write of another row: a count, or a list with a narrower
+    /// tag. The write would have to name the function.
     Invalidation,
 }
 
@@ -25,26 +26,38 @@ fn need_of(site: &CallSite, entity: &EntityDescriptor, collection: &str) -> Need
     if site.entities_of_any_row().contains(&entity.entity()) {
         return Need::Nothing;
     }
-    let stated = || site.stated_tags().filter(|tag| !shorthand::is_shorthand(tag));
-    match site.entity().filter(|own| own.name == entity.entity()) {
-        Some(own) if own.is_list && stated().all(|tag| tag == collection) => Need::Nothing,
-        Some(own) if own.is_list || stated().any(|tag| tag == collection) => Need::Invalidation,
-        Some(_) if stated().any(|tag| is_row_tag(tag, entity)) => Need::OwnRow,
-        Some(_) => Need::Unknown,
-        None => {
-            let (carried, collection) = (site.own_tags(), TagTemplate::exact(collection));
-            if carried.iter().any(|tag| !tag.is_unknown() && tag.meets(&collection)) {
-                Need::Invalidation
-            } else if carried.iter().any(TagTemplate::is_unknown) {
-                Need::Unknown
-            } else {
-                Need::Nothing
-            }
-        }
+    let returned = match site.entity() {
+        Some(returned) if returned.name == entity.entity() => returned,
+        _ => return need_by_tags(site, collection),
+    };
+    let mut stated = site.stated_tags().filter(|tag| !shorthand::is_shorthand(tag));
+    if returned.is_list {
+        let has_narrower_tag = stated.any(|tag| tag != collection);
+        if has_narrower_tag { Need::Invalidation } else { Need::Nothing }
+    } else if stated.clone().any(|tag| tag == collection) {
+        Need::Invalidation
+    } else if stated.any(|tag| is_row_tag(tag, entity)) {
+        Need::OwnRow
+    } else {
+        Need::Unknown
     }
 }
 
-/// Whether the function returns one row of the entity, or shows some inside another entity.
+/// The need of a function that does not return the entity, such as a count.
+fn need_by_tags(site: &CallSite, collection: &str) -> Need {
+    let carried = site.own_tags();
+    let collection = TagTemplate::exact(collection);
+    if carried.iter().any(|tag| !tag.is_unknown() && tag.meets(&collection)) {
+        Need::Invalidation
+    } else if carried.iter().any(TagTemplate::is_unknown) {
+        Need::Unknown
+    } else {
+        Need::Nothing
+    }
+}
+
+/// Whether the collection ends values of the function that the write of another row may leave as they are.
+/// Such a function returns one row of the entity, or shows some inside another entity.
 fn has_single_rows(site: &CallSite, entity: &EntityDescriptor, collection: &str) -> bool {
     let need = need_of(site, entity, collection);
     if site.entity().is_some_and(|own| own.name == entity.entity()) {
@@ -58,21 +71,33 @@ fn has_single_rows(site: &CallSite, entity: &EntityDescriptor, collection: &str)
 /// Describes a write that names a row and its collection, with a fix that keeps its other invalidations.
 pub(super) fn ends_every_row(write: Write<'_>, entity: &EntityDescriptor) -> Option<Finding> {
     let row = write.row_tag(entity)?;
-    let collection = entity.collection().filter(|all| write.tags().any(|tag| tag == *all))?;
-    let functions = || submitted::functions().iter().filter(|site| !site.shares_entries());
+    let collection = entity.collection()?;
+    if !write.tags().any(|tag| tag == collection) {
+        return None;
+    }
     // Without a function for single rows, the write ends nothing in vain.
-    functions().find(|site| has_single_rows(site, entity, collection))?;
-    let advice = |need, start: &str| {
-        let sites = functions().filter(|site| need_of(site, entity, collection) == need);
-        let targets: Vec<_> = sites.map(|site| format!("`all({})`", site.function())).collect();
-        if targets.is_empty() { String::new() } else { format!("{start} {}", targets.join(", ")) }
-    };
-    let needed = advice(Need::Invalidation, " and add");
-    let perhaps_needed = advice(Need::Unknown, ". Add each of these whose value another row can change:");
+    if !with_own_entries().any(|site| has_single_rows(site, entity, collection)) {
+        return None;
+    }
+    let needed = advice(" and add", Need::Invalidation, entity, collection);
+    let perhaps_needed =
+        advice(". Add each of these whose value another row can change:", Need::Unknown, entity, collection);
     let write = write.first_attribute();
     Some(finding!(
         "{write} invalidates `{collection}` beside `{row}`",
         fix = "if it changes only that row, remove `{collection}`{needed}{perhaps_needed}. If code without attributes or \
                another program caches a count under `{collection}`, give that a new tag, and invalidate it too"
     ))
+}
+
+/// A part of the fix: `start`, and a target for each function with this need. Empty if there is none.
+fn advice(start: &str, need: Need, entity: &EntityDescriptor, collection: &str) -> String {
+    let sites = with_own_entries().filter(|site| need_of(site, entity, collection) == need);
+    let targets: Vec<_> = sites.map(|site| format!("`all({})`", site.function())).collect();
+    if targets.is_empty() { String::new() } else { format!("{start} {}", targets.join(", ")) }
+}
+
+/// All functions except those that use the `entries` of another one.
+fn with_own_entries() -> impl Iterator<Item = &'static CallSite> {
+    submitted::functions().iter().copied().filter(|site| !site.shares_entries())
 }
