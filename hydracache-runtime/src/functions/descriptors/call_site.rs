@@ -5,13 +5,13 @@ use std::panic::Location;
 use std::sync::OnceLock;
 use std::time::Duration;
 
+use super::module_defaults::{self, Defaults};
+use super::own_size::OwnSize;
+use super::source_location::source_location;
 use crate::base::time::text::read_duration;
 use crate::entry::load_policy::LoadPolicy;
 use crate::entry::options::{CacheOptions, RefreshOptions};
 use crate::functions::checks::value_view::ValueView;
-use crate::functions::descriptors::module_defaults::{self, Defaults};
-use crate::functions::descriptors::own_size::OwnSize;
-use crate::functions::descriptors::source_location::source_location;
 use crate::functions::entity::in_values::EntityType;
 use crate::functions::runtime::function_state::FunctionState;
 use crate::key::KnownStem;
@@ -206,12 +206,14 @@ impl CallSite {
         self.facts.settings.iter().find(|(known, _)| *known == name).map(|(_, text)| text.trim_matches('"'))
     }
 
+    /// The `independent` of the attribute, or else of `cached_defaults!` in its module.
     pub(crate) fn is_independent(&self) -> bool {
         let stated = self.setting("independent").map(|written| written == "true");
         stated.or(self.defaults().independent) == Some(true)
     }
 
-    /// Call it once for each function.
+    /// What the layers below must know of the function. Call it only once for each function, because it leaks
+    /// the list of rows.
     pub(in crate::functions) fn declared(&self, namespace: &'static str) -> Declared {
         Declared {
             namespace,
@@ -241,12 +243,17 @@ impl CallSite {
         self.facts.key_reads_context
     }
 
-    /// Whether the method belongs to one type, and not to a generic block or a trait. `receiver` is `Self` in
-    /// any of its calls.
+    /// Whether the method belongs to one type, and not to a generic block or a trait. Its keys then need not
+    /// name the type.
+    ///
+    /// `receiver` is the name of `Self` in any call. All calls give the same answer, so the first one is
+    /// kept.
     #[inline]
     pub(crate) fn has_only_receiver(&self, receiver: &str) -> bool {
         *self.has_only_receiver.get_or_init(|| {
-            let (path, function) = ((self.facts.path)(), self.function());
+            let path = (self.facts.path)();
+            let function = self.function();
+            // The second form is that of an `impl` block in another module than its type.
             path.starts_with(&format!("{receiver}::{function}::"))
                 || path.contains(&format!("<impl {receiver}>::{function}::"))
         })
@@ -261,13 +268,14 @@ impl CallSite {
         self.facts.entity
     }
 
-    /// Adds the defaults of the module.
+    /// Adds the defaults of the module. An option of the call wins over its default, and tags are added.
     #[allow(clippy::inline_always, reason = "each miss calls it")]
     #[inline(always)]
     pub(crate) fn add_defaults(&self, options: &mut CacheOptions) {
         let defaults = self.defaults();
         options.independent = options.independent.or(defaults.independent);
         options.lag = options.lag.or(defaults.lag);
+        // Most modules have neither, and their misses need not move the options.
         if defaults.ttl.is_some() || !defaults.tags.is_empty() {
             *options = std::mem::take(options)
                 .or_ttl(defaults.ttl.map(|(_, ttl)| ttl))
@@ -329,18 +337,16 @@ impl CallSite {
         self.facts.memory_only || !self.facts.has_serde
     }
 
+    /// Whether the attribute itself has `memory_only`, whatever the type of the values is.
     pub(crate) fn says_memory_only(&self) -> bool {
         self.facts.memory_only
     }
 
     /// The `max_capacity` or `max_bytes` of the attribute.
     pub(in crate::functions) fn own_size(&self) -> OwnSize {
-        let is_in_bytes = self.settings().iter().any(|(name, _)| *name == "max_bytes");
-        self.facts.size.map_or(OwnSize::None, |evaluate| OwnSize::OfAttribute {
-            evaluate,
-            known: OnceLock::new(),
-            is_in_bytes,
-        })
+        let Some(evaluate) = self.facts.size else { return OwnSize::None };
+        let is_in_bytes = self.setting("max_bytes").is_some();
+        OwnSize::OfAttribute { evaluate, known: OnceLock::new(), is_in_bytes }
     }
 
     /// Whether the attribute has a `weight`.

@@ -10,8 +10,8 @@ use bytes::Bytes;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
+use super::call_site::CallSite;
 use crate::base::error::{CacheResult, Error, ErrorKind};
-use crate::functions::descriptors::call_site::CallSite;
 use crate::functions::registry::submitted::sorted;
 use crate::functions::runtime::Runtime;
 use crate::problem::{Finding, finding};
@@ -107,6 +107,7 @@ impl Loader {
         self.needs.iter().map(|need| (need.name)())
     }
 
+    /// Deserializes the arguments, takes the instances from the runtime, and returns the call as a future.
     pub(crate) fn begin(&self, runtime: &Runtime, arguments: &[u8]) -> CacheResult<Loading> {
         (self.begin)(runtime, arguments)
     }
@@ -148,7 +149,8 @@ pub(crate) fn encode(name: &str, what: &str, value: &impl Serialize) -> CacheRes
     })
 }
 
-/// Deserializes a value. Fails if bytes are left over.
+/// Deserializes a value. Fails if bytes are left over: postcard stores no types, so that is a sign of another
+/// type.
 pub(crate) fn decode<T: DeserializeOwned>(name: &str, what: &str, bytes: &[u8]) -> CacheResult<T> {
     let (value, rest) = decode_first(name, format_args!("{what}"), bytes)?;
     no_rest(name, what, rest)?;

@@ -30,7 +30,7 @@ inventory::collect!(ModuleDefaults);
 static ALL: LazyLock<Vec<&'static ModuleDefaults>> = LazyLock::new(|| {
     let mut all: Vec<_> = inventory::iter::<ModuleDefaults>.into_iter().collect();
     sort_by_key(&mut all, |defaults| (defaults.module.len(), defaults.module, defaults.file, defaults.line));
-    // A module that is part of both `main.rs` and `lib.rs`.
+    // A module that is part of both `main.rs` and `lib.rs` registers the same defaults twice.
     all.dedup_by_key(|one| (one.module, one.file, one.line, one.ttl, one.cache, one.tags));
     all
 });
@@ -45,18 +45,23 @@ pub(crate) struct Defaults {
     pub(crate) lag: Option<Duration>,
 }
 
+/// The defaults that apply in the module with this path.
 pub(crate) fn of_module(module: &str) -> Defaults {
     let mut found = Defaults::default();
+    // Outer modules come first, so each inner one replaces what it sets.
     for defaults in ALL.iter().filter(|defaults| contains(defaults.module, module)) {
         found.ttl = defaults.ttl.or(found.ttl);
         found.independent = defaults.independent.or(found.independent);
         found.lag = defaults.lag.or(found.lag);
         found.cache = defaults.cache.or(found.cache);
-        found.tags = if defaults.tags.is_empty() { found.tags } else { defaults.tags };
+        if !defaults.tags.is_empty() {
+            found.tags = defaults.tags;
+        }
     }
     found
 }
 
+/// Whether the module `inner` is `outer` or lies inside it.
 fn contains(outer: &str, inner: &str) -> bool {
     inner.strip_prefix(outer).is_some_and(|rest| rest.is_empty() || rest.starts_with("::"))
 }

@@ -10,18 +10,15 @@ pub(crate) enum OwnSize {
     /// The function shares the capacity of its cache.
     #[default]
     None,
-    /// Its expression waits for the first use of the function: when the runtime is built, the settings of the
-    /// program may not exist yet.
-    OfAttribute {
-        evaluate: fn() -> Size,
-        known: OnceLock<Size>,
-        is_in_bytes: bool,
-    },
+    /// The size in the attribute. Its expression is evaluated at the first use of the function, because the
+    /// settings of the program may not exist yet when the runtime is built.
+    OfAttribute { evaluate: fn() -> Size, known: OnceLock<Size>, is_in_bytes: bool },
+    /// The size from a setting, which replaces that of the attribute.
     Configured(Size),
 }
 
 impl OwnSize {
-    /// `None` without a size.
+    /// Whether the size counts bytes and not entries. `None` without a size.
     pub(in crate::functions) fn is_in_bytes(&self) -> Option<bool> {
         match self {
             Self::None => None,
@@ -42,6 +39,8 @@ impl OwnSize {
     fn add_partition(&self, engine: &Engine, function: &dyn Function) {
         let size = match self {
             Self::None => return,
+            // The expression is not tracked, so that a cached value that it reads does not become a
+            // dependency of the load that happens to run it.
             Self::OfAttribute { evaluate, known, .. } => known.get_or_init(|| untracked_sync(evaluate)),
             Self::Configured(size) => size,
         };

@@ -25,12 +25,7 @@ impl TagTemplate {
                     pieces.push(Piece::Char(character));
                 }
                 '{' => {
-                    let mut depth = 1;
-                    while depth > 0
-                        && let Some(inside) = characters.next()
-                    {
-                        depth += i32::from(inside == '{') - i32::from(inside == '}');
-                    }
+                    skip_to_closing_brace(&mut characters);
                     pieces.push(Piece::Any);
                 }
                 _ => pieces.push(Piece::Char(character)),
@@ -50,14 +45,15 @@ impl TagTemplate {
     }
 
     /// The templates of a tag as the registry shows it. An expression or a closure is shown in braces: it can
-    /// create any tag, and probably those whose literals it contains.
+    /// create any tag, and probably those whose literals it contains. The whole tag always comes first.
     pub(crate) fn all_of(written: &str) -> Vec<Self> {
         let whole = Self::new(written);
         if !whole.is_unknown() {
             return vec![whole];
         }
-        let texts = written.split('"').skip(1).step_by(2).filter(|text| !text.is_empty()).map(Self::new);
-        [whole].into_iter().chain(texts).collect()
+        // Every second part between quotes is the inside of a string literal.
+        let literals = written.split('"').skip(1).step_by(2).filter(|text| !text.is_empty()).map(Self::new);
+        [whole].into_iter().chain(literals).collect()
     }
 
     /// Whether nothing is known about the tag, because an expression or a closure creates it.
@@ -78,32 +74,59 @@ impl TagTemplate {
         reached[0] = true;
         skip_placeholders(&mut reached, &other.0);
         for piece in &self.0 {
-            let mut next = vec![false; reached.len()];
-            match piece {
-                Piece::Any => {
-                    let first = reached.iter().position(|is_reached| *is_reached).unwrap_or(reached.len());
-                    next[first..].fill(true);
-                }
-                Piece::Char(character) => {
-                    for (at, theirs) in other.0.iter().enumerate().filter(|(at, _)| reached[*at]) {
-                        match theirs {
-                            Piece::Any => next[at] = true,
-                            Piece::Char(theirs) => next[at + 1] |= character == theirs,
-                        }
-                    }
-                }
-            }
-            skip_placeholders(&mut next, &other.0);
-            reached = next;
+            reached = advance(&reached, *piece, &other.0);
         }
         reached[other.0.len()]
     }
 }
 
-/// A placeholder can be empty.
+/// Reads the rest of a placeholder. An expression in it may have braces of its own.
+fn skip_to_closing_brace(characters: &mut impl Iterator<Item = char>) {
+    let mut depth = 1;
+    for character in characters {
+        match character {
+            '{' => depth += 1,
+            '}' if depth == 1 => return,
+            '}' => depth -= 1,
+            _ => {}
+        }
+    }
+}
+
+/// One step of [`TagTemplate::meets`]: the positions in `theirs` that are reached after one more `piece`.
+fn advance(reached: &[bool], piece: Piece, theirs: &[Piece]) -> Vec<bool> {
+    let mut next = vec![false; reached.len()];
+    match piece {
+        // A placeholder stands for any number of their pieces, so it reaches all later positions.
+        Piece::Any => {
+            if let Some(first) = reached.iter().position(|is_reached| *is_reached) {
+                next[first..].fill(true);
+            }
+        }
+        Piece::Char(character) => {
+            for (at, their_piece) in theirs.iter().enumerate() {
+                if !reached[at] {
+                    continue;
+                }
+                match their_piece {
+                    // Their placeholder takes the character, and may take more.
+                    Piece::Any => next[at] = true,
+                    Piece::Char(same) if *same == character => next[at + 1] = true,
+                    Piece::Char(_) => {}
+                }
+            }
+        }
+    }
+    skip_placeholders(&mut next, theirs);
+    next
+}
+
+/// Marks the position after each reached placeholder as reached too, because a placeholder can end anywhere.
 fn skip_placeholders(reached: &mut [bool], pieces: &[Piece]) {
     for (at, piece) in pieces.iter().enumerate() {
-        reached[at + 1] |= reached[at] && *piece == Piece::Any;
+        if reached[at] && *piece == Piece::Any {
+            reached[at + 1] = true;
+        }
     }
 }
 

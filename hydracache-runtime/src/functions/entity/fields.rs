@@ -10,8 +10,8 @@ use super::{CacheEntity, Entities};
 
 /// A derived entity, or any nesting of containers around one.
 ///
-/// [`Entities`] cannot be that: it covers each `CacheEntity`, so it cannot also cover each `Box` or
-/// reference.
+/// [`Entities`] cannot serve here. That trait is implemented for each `CacheEntity`, so the compiler refuses
+/// a further implementation for each `Box` or reference.
 pub trait HoldsRows {
     /// The type of the entities.
     type Row: CacheEntity;
@@ -60,7 +60,8 @@ holders! {
 
 /// A field of an entity. `None` without a value, and in another variant of an enum.
 ///
-/// Method resolution tries the probes from the one with the most references.
+/// The derive calls `__visit` on a field behind references. Method resolution takes the first trait that
+/// applies, from the one with the most references: [`HasRows`], [`HasEntities`], and then [`HasNoRows`].
 #[derive(Debug)]
 pub struct Field<'a, T: ?Sized>(pub Option<&'a T>);
 

@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
+use super::shown::{ShownField, shown_fields, shown_tags};
+use super::{CacheEntity, Entities};
 use crate::engine::tags_of_member;
 use crate::entry::content::AnyValue;
 use crate::entry::type_info::value_as;
-use crate::functions::entity::shown::{ShownField, shown_fields, shown_tags};
-use crate::functions::entity::{CacheEntity, Entities};
 use crate::key::tag::implied::Implied;
 use crate::key::tag::{Tag, TagSet, shorthand};
 use crate::load::value_hook::{EVERY_TAG, EntryOverrides, OfAnyRow, ValueHook};
@@ -35,25 +35,40 @@ use crate::load::value_hook::{EVERY_TAG, EntryOverrides, OfAnyRow, ValueHook};
 /// ```
 pub fn entity_tags<V: Entities + ?Sized>(value: &V) -> TagSet {
     let known = shown_tags(value.entities()).into_iter().fold(known_tags(value), TagSet::tag);
-    match Implied::of(V::Entity::ENTITY) {
-        implied if value.has_gap() => known.tag(tag_of_absence(implied)),
-        Some(implied) if V::IS_LIST => known.tag(implied.any_row.clone()),
-        _ => known,
+    let implied = Implied::of(V::Entity::ENTITY);
+    if value.has_gap() {
+        known.tag(tag_of_absence(implied))
+    } else if V::IS_LIST
+        && let Some(implied) = implied
+    {
+        known.tag(implied.any_row.clone())
+    } else {
+        known
     }
 }
 
+/// The tag of a `None` or an empty list. If the program does not know which tags the entity can have, any tag
+/// may stand for an insert.
 fn tag_of_absence(implied: Option<&Implied>) -> Tag {
-    implied.map_or_else(|| EVERY_TAG.into(), |implied| implied.absence.clone())
+    match implied {
+        Some(implied) => implied.absence.clone(),
+        None => EVERY_TAG.into(),
+    }
 }
 
+/// The tag of the collection, and the tags of each entity in a value.
 fn known_tags<V: Entities + ?Sized>(value: &V) -> TagSet {
     distinct(V::Entity::collection_tag(), &mut value.entities().map(CacheEntity::cache_tags))
 }
 
+/// Joins the tags in their order, and keeps each only once. This is not generic, so a program has it once.
 fn distinct(collection: Option<String>, of_entities: &mut dyn Iterator<Item = TagSet>) -> TagSet {
-    let (all, mut seen) =
-        (collection.map(Tag::from).into_iter().chain(of_entities.flatten()), foldhash::HashSet::default());
-    all.filter(|tag| seen.insert(tag.clone())).fold(TagSet::new(), TagSet::tag)
+    let all = collection.map(Tag::from).into_iter().chain(of_entities.flatten());
+    let mut seen = foldhash::HashSet::default();
+    all.fold(TagSet::new(), |distinct, tag| {
+        let is_new = seen.insert(tag.clone());
+        if is_new { distinct.tag(tag) } else { distinct }
+    })
 }
 
 /// The entities in the values of a function, without their type.
@@ -65,7 +80,9 @@ pub struct EntityType {
     tags: fn(&AnyValue) -> TagSet,
     shown_tags: fn(&AnyValue) -> Vec<Tag>,
     pub(in crate::functions) shown_fields: fn() -> Vec<ShownField>,
+    /// Whether a value is exactly one entity: no list, and no `None`.
     is_one: fn(&AnyValue) -> bool,
+    /// Whether a value has a `None` or an empty list, which an insert could fill.
     has_gap: fn(&AnyValue) -> bool,
     /// [`extend_hook`](Self::extend_hook) behind a pointer, so that a program without entities lacks it.
     pub(crate) hook: ExtendHook,
@@ -73,9 +90,11 @@ pub struct EntityType {
 
 type ExtendHook = fn(&'static EntityType, Option<ValueHook>, bool, (&[Tag], &[&str])) -> ValueHook;
 
-/// What the tags of a call say about the rows that its value could get.
+/// What the tags of a call say about the rows that its value could get. Of several tags, the one that comes
+/// last here counts.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Stated {
+    /// No tag says which rows can enter.
     Nothing,
     /// Any row can enter.
     Collection,
@@ -98,8 +117,11 @@ impl EntityType {
         }
     }
 
-    /// Extends the hook of a call by the tags of the entities. `has_closure`: the attribute has
-    /// `tags = |value| ..`. `stated` are the tags of the call, including those `of_module`.
+    /// Makes the hook that gives each loaded value the tags of its entities, after those of the call's `own`
+    /// hook.
+    ///
+    /// `has_closure` says that the attribute has `tags = |value| ..`. `stated` are the tags of the call,
+    /// including those `of_module`.
     fn extend_hook(
         &'static self,
         own: Option<ValueHook>,
@@ -109,6 +131,7 @@ impl EntityType {
         let stated = self.meaning_of(stated, of_module);
         let hook = move |value: &AnyValue, overrides: &mut EntryOverrides| {
             *overrides = own.as_ref().map(|own| own.call(value)).unwrap_or_default();
+            // The closure has had no value to take tags from, so any tag may stand for the insert of one.
             if overrides.lacks_tags(has_closure) {
                 overrides.depend_on_every_tag();
             }
@@ -118,6 +141,8 @@ impl EntityType {
                 .add(&mut self.tags_of(value).into_iter().chain(of_new_rows).chain((self.shown_tags)(value)));
         };
         match stated {
+            // The hook runs only for a value. Its variant tells the load which tags an error gets, because an
+            // error may mean "not found".
             Stated::Nothing => ValueHook::Tagging(Arc::new(hook)),
             Stated::Collection => {
                 ValueHook::OfAnyRow(Arc::new(OfAnyRow { tag_of_error: shorthand::any_row(self.name), hook }))
@@ -126,23 +151,36 @@ impl EntityType {
         }
     }
 
+    /// What the tags of a call say together. `stated` includes the tags `of_module`.
     fn meaning_of(&self, stated: &[Tag], of_module: &[&str]) -> Stated {
         let has_collection = stated.iter().any(|tag| self.collection == Some(tag.as_str()));
-        // In `["users", "settings"]`, the second tag is one more source of the list, and no part of the
-        // users.
-        let is_wide = |tag: &str| of_module.contains(&tag) || (has_collection && !tag.contains(':'));
-        let meaning = |tag: &str| match tag {
-            _ if shorthand::is_shorthand(tag) => self.meaning_of_shorthand(tag),
-            _ if self.collection == Some(tag) || (self.is_list && is_wide(tag)) => Stated::Collection,
-            _ if self.is_list || tag.strip_prefix(self.name).is_some_and(|id| id.starts_with(':')) => {
-                Stated::Narrower
-            }
-            _ => Stated::Nothing,
-        };
-        stated.iter().map(Tag::as_str).map(meaning).max().unwrap_or(Stated::Nothing)
+        let meanings = stated.iter().map(|tag| self.meaning_of_tag(tag.as_str(), of_module, has_collection));
+        meanings.max().unwrap_or(Stated::Nothing)
     }
 
-    /// `user:*` narrows nothing. For users, it says that any row can enter.
+    /// What one tag of a call says. `has_collection`: the call also states the tag of the collection.
+    #[inline]
+    fn meaning_of_tag(&self, tag: &str, of_module: &[&str], has_collection: bool) -> Stated {
+        if shorthand::is_shorthand(tag) {
+            return self.meaning_of_shorthand(tag);
+        }
+        if self.collection == Some(tag) {
+            return Stated::Collection;
+        }
+        if self.is_list {
+            // A tag of the module is on all its functions, so it says nothing of this list. And in
+            // `["users", "settings"]`, the second tag is one more source of the list, and no part of the
+            // users.
+            let is_wide = of_module.contains(&tag) || (has_collection && !tag.contains(':'));
+            return if is_wide { Stated::Collection } else { Stated::Narrower };
+        }
+        // For one row, only a tag such as `user:7` says which row can enter.
+        let is_of_row = tag.strip_prefix(self.name).is_some_and(|id| id.starts_with(':'));
+        if is_of_row { Stated::Narrower } else { Stated::Nothing }
+    }
+
+    /// What a tag such as `user:*` says. Such a tag narrows nothing. For users, it says that any row can
+    /// enter.
     fn meaning_of_shorthand(&self, tag: &str) -> Stated {
         if shorthand::entity_of_any_row(tag) == Some(self.name) {
             Stated::Collection
@@ -151,7 +189,8 @@ impl EntityType {
         }
     }
 
-    /// The tags of a closure have their implied ones already, so they need no more.
+    /// What the tags from `tags = |value| ..` say. Each counts as narrower, except one such as `user:*`: the
+    /// tags of a closure have their implied ones already, so they need no more.
     fn meaning_of_closure(&self, tags: &[Tag]) -> Stated {
         let meaning = |tag: &str| {
             if shorthand::is_shorthand(tag) { self.meaning_of_shorthand(tag) } else { Stated::Narrower }
@@ -159,7 +198,9 @@ impl EntityType {
         tags.iter().map(Tag::as_str).map(meaning).max().unwrap_or(Stated::Nothing)
     }
 
-    /// The rule: the tag of a row ends each list or `None` that the row could enter.
+    /// The tags by which the write of a row ends a list or a `None` that the row could enter.
+    ///
+    /// One entity needs none, and neither does a value with a narrower tag, which such a write names itself.
     fn tags_of_new_rows(&self, stated: Stated, has_gap: bool) -> Vec<Tag> {
         match stated {
             Stated::Nothing if has_gap => vec![tag_of_absence(Implied::of(self.name))],
@@ -170,14 +211,22 @@ impl EntityType {
         }
     }
 
-    /// `None` if it must depend on every tag.
+    /// The tags of a key for which a bulk function has returned no row, besides the `stated` ones.
+    ///
+    /// `None` if the program does not know which tags the entity can have. The key must then depend on every
+    /// tag.
     pub(crate) fn tags_of_absence(&self, stated: &[Tag]) -> Option<Vec<Tag>> {
-        let of_new_rows =
-            Implied::of(self.name).map(|_| self.tags_of_new_rows(self.meaning_of(stated, &[]), true))?;
+        Implied::of(self.name)?;
+        let has_gap = true;
+        let of_new_rows = self.tags_of_new_rows(self.meaning_of(stated, &[]), has_gap);
         Some(self.collection.map(Tag::from).into_iter().chain(of_new_rows).collect())
     }
 
-    /// The write of another row changes a list or a `None`, but not one entity.
+    /// The tags of the entities in a value, and of their collection.
+    ///
+    /// The write of another row changes a list or a `None`, but not one entity. So one entity gets the tags
+    /// of a member in place of the collection's own tag. An invalidation of the whole collection still
+    /// reaches it.
     fn tags_of(&self, value: &AnyValue) -> TagSet {
         let all = (self.tags)(value);
         match self.collection.and_then(tags_of_member) {

@@ -1,4 +1,13 @@
 //! [`CacheEntity`]: types whose values are cached by an id.
+//!
+//! This file also has the descriptor that `#[derive(HydraCacheEntity)]` registers.
+//!
+//! | file | contains |
+//! |---|---|
+//! | `containers.rs` | the values in which the attribute finds entities, such as `Vec<User>` |
+//! | `in_values.rs` | the tags that the entry of such a value gets |
+//! | `shown.rs` | the rows inside the fields of an entity, and their tags |
+//! | `fields.rs` | finds out at compile time which fields hold such rows |
 
 mod containers;
 pub(crate) mod fields;
@@ -69,18 +78,18 @@ pub trait CacheEntity {
     /// The key of the value with this id.
     fn entity_key(id: &Self::Id) -> CacheKey {
         let entity = CacheKeyBuilder::new().segment(Self::ENTITY);
-        if Self::IGNORE_CASE { entity.segment(EntityId(id)) } else { entity.segment(id) }.build()
+        let key = if Self::IGNORE_CASE { entity.segment(EntityId(id)) } else { entity.segment(id) };
+        key.build()
     }
 
     /// The tag of the value with this id.
     fn entity_tag(id: &Self::Id) -> String {
-        if Self::IGNORE_CASE {
+        let tag = if Self::IGNORE_CASE {
             Tag::entity(Self::ENTITY, EntityId(id))
         } else {
             Tag::entity(Self::ENTITY, id)
-        }
-        .as_str()
-        .to_owned()
+        };
+        tag.as_str().to_owned()
     }
 
     /// The tag of all values, if [`COLLECTION`](Self::COLLECTION) is set.
@@ -167,7 +176,8 @@ pub fn tags_of_id_and_collection<T: CacheEntity + ?Sized>(entity: &T) -> TagSet 
 #[derive(Debug)]
 pub struct EntityDescriptor {
     pub(super) facts: EntityFacts,
-    /// Pointers, so that a program without entities does not link their checks.
+    /// The checks at the start. All descriptors point to the same function here and in `check_value`, so that
+    /// a program without entities does not link those checks.
     pub(super) check_writes: fn(&Problems),
     /// Takes the position of a function in the registry, and the entry of one of its values.
     pub(super) check_value: fn(usize, &Arc<Entry>),

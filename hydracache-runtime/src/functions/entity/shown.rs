@@ -29,9 +29,12 @@ pub struct Walk<'a>(Found<'a>);
 enum Found<'a> {
     /// The rows whose own fields were not visited yet. A thread of comments can be too deep for a recursion.
     Rows(Vec<&'a dyn Row>),
+    /// The walk of a type, which has no value.
     Types {
         fields: Vec<ShownField>,
+        /// The types whose fields were entered. A type may contain itself.
         visited: Vec<&'static str>,
+        /// The entity whose fields are being visited.
         holder: &'static str,
     },
 }
@@ -50,6 +53,8 @@ impl<'a> Walk<'a> {
         }
     }
 
+    /// Adds a field that holds entities of the type `E`, and then the fields of `E`. The walk of a value
+    /// ignores this.
     pub(super) fn add_field<E: CacheEntity + 'a>(&mut self, name: &'static str, is_list: bool) {
         let Found::Types { fields, visited, holder } = &mut self.0 else { return };
         fields.push(ShownField { holder, name, entity: E::ENTITY, is_list });
@@ -59,6 +64,7 @@ impl<'a> Walk<'a> {
         visited.push(type_name::<E>());
         let outer = std::mem::replace(holder, E::ENTITY);
         <E as CacheEntity>::visit_fields(None, self);
+        // The remaining fields belong to the outer entity again.
         if let Found::Types { holder, .. } = &mut self.0 {
             *holder = outer;
         }
@@ -80,16 +86,22 @@ impl<'a> Walk<'a> {
             row.add_tags(&mut tags);
             let before = self.pending().len();
             row.visit_fields(&mut self);
-            // Rows behind an `Arc` may be shared. Opening one for each path could take exponential time.
+            // Rows behind an `Arc` may be shared. Opening one for each path could take exponential time, so
+            // the rows inside a row that was opened before are taken back.
             let has_rows = self.pending().len() > before;
-            if has_rows && !opened.insert((std::ptr::from_ref(row).addr(), row.type_name())) {
-                self.pending().truncate(before);
+            if has_rows {
+                // The type counts too, because a row and its first field can have the same address.
+                let is_first_visit = opened.insert((std::ptr::from_ref(row).addr(), row.type_name()));
+                if !is_first_visit {
+                    self.pending().truncate(before);
+                }
             }
         }
         tags.all
     }
 }
 
+/// The tags of the rows of a walk. Each is kept once, in the order in which it was found.
 #[derive(Default)]
 struct ShownTags {
     all: Vec<Tag>,
@@ -98,6 +110,7 @@ struct ShownTags {
 }
 
 impl ShownTags {
+    /// Adds a tag in its reserved form, which counts on a read and does nothing on a write.
     fn add(&mut self, tag: Tag) {
         if !self.seen.contains(&tag) {
             self.all.push(shorthand::shown(&tag));
@@ -105,7 +118,8 @@ impl ShownTags {
         }
     }
 
-    /// The tags by which `users` reaches a single user, while the write of another user does not.
+    /// Adds the tags by which `users` reaches a single user, while the write of another user does not. A
+    /// collection that no derived entity has lacks those tags, so its own tag must do.
     fn add_collection(&mut self, collection: &'static str) {
         if self.collections.contains(&collection) {
             return;
@@ -165,7 +179,7 @@ pub(crate) fn shown_fields<E: CacheEntity>() -> Vec<ShownField> {
     }
 }
 
-/// The names of the entities in those fields.
+/// The names of the entities in the fields of `E`, at any depth.
 pub fn shown_entities<E: CacheEntity>() -> Vec<&'static str> {
     shown_fields::<E>().iter().map(|field| field.entity).collect()
 }

@@ -1,6 +1,11 @@
 //! [`Registry`]: all annotated functions and types of the program.
+//!
+//! | file | contains |
+//! |---|---|
+//! | `submitted.rs` | collects the descriptors in a fixed order, and answers what depends on all of them |
+//! | `name_collisions.rs` | keeps the keys of functions with the same name apart |
 
-pub(super) mod name_collisions;
+mod name_collisions;
 pub(crate) mod submitted;
 
 use bytes::Bytes;
@@ -90,6 +95,7 @@ impl Registry {
     /// As a direct call of the function.
     pub async fn load<V: DeserializeOwned>(&self, name: &str, arguments: impl Serialize) -> CacheResult<V> {
         let encoded = encode(name, "arguments", &arguments)?;
+        // For an unknown name any version will do, because `load_encoded` then returns the error.
         let version = self.loader(name).map_or(0, Loader::version);
         let value = self.load_encoded(name, version, &encoded).await?;
         decode(name, "the value", &value)
@@ -113,11 +119,12 @@ impl Registry {
         version: u32,
         arguments: &[u8],
     ) -> CacheResult<(Runtime, Loading)> {
-        let mut loaders = self.loaders();
-        let Some(loader) = loaders.find(|loader| (loader.name(), loader.version()) == (name, version)) else {
+        let mut matching =
+            self.loaders().filter(|loader| loader.name() == name && loader.version() == version);
+        let Some(loader) = matching.next() else {
             return Err(no_loader(name, version, self.loaders()));
         };
-        if loaders.any(|other| (other.name(), other.version()) == (name, version)) {
+        if matching.next().is_some() {
             let message = format!("several loaders are called `{name}`; give each of them its own `name`");
             return Err(Error::new(ErrorKind::NoLoader, message));
         }

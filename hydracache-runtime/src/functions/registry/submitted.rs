@@ -5,6 +5,7 @@
 use std::collections::HashMap;
 use std::sync::{LazyLock, Once};
 
+use super::name_collisions;
 use crate::base::sort::sort_by_key;
 use crate::base::sync::Arc;
 use crate::cache::HydraCache;
@@ -16,7 +17,6 @@ use crate::functions::descriptors::invalidator::Invalidator;
 use crate::functions::descriptors::module_defaults;
 use crate::functions::descriptors::own_size::OwnSize;
 use crate::functions::entity::EntityDescriptor;
-use crate::functions::registry::name_collisions;
 use crate::key::tag::Tag;
 use crate::key::tag::implied::{self, Implied};
 use crate::key::{
@@ -32,11 +32,14 @@ pub struct Submitted(pub &'static CallSite);
 
 inventory::collect!(Submitted);
 
-/// All functions of the program, sorted.
+/// All functions of the program, sorted. The first use also tells the layers below what they must know of
+/// these functions, because those layers cannot import the registry.
 static FUNCTIONS: LazyLock<Vec<&'static CallSite>> = LazyLock::new(|| {
     let mut functions: Vec<_> =
         inventory::iter::<Submitted>.into_iter().map(|submitted| submitted.0).collect();
     sort_by_key(&mut functions, |site| (site.name(), site.version(), site.file(), site.line()));
+    // The prefixes must be set first. `escaped_namespace` of a function without one would wait for this very
+    // list, forever.
     name_collisions::set_prefixes(&functions);
     register_all_entities();
     register_versions(functions.iter().map(|site| site.escaped_namespace()));
@@ -50,14 +53,14 @@ static FUNCTIONS: LazyLock<Vec<&'static CallSite>> = LazyLock::new(|| {
     functions
 });
 
-/// Call it before a cache is used.
+/// Tells the layers below which entities the program has. Call it before a cache is used.
 pub(in crate::functions) fn register_all_entities() {
     static LEARNED: Once = Once::new();
 
     register_entities(entity_names());
     implied::register(implied_tags);
-    // A closure names its tags only after the load, which is too late to learn an entity.
-
+    // `Implied::named` learns an entity that has no type, from a tag such as `sale:*`. That must happen now:
+    // a closure names its tags only after the load, and so would miss an invalidation during the load.
     LEARNED.call_once(|| {
         for function in inventory::iter::<Submitted> {
             for name in function.0.entities_of_any_row() {
@@ -67,26 +70,30 @@ pub(in crate::functions) fn register_all_entities() {
     });
 }
 
-/// Several types may be views of one entity.
+/// For each entity that has a type, the tags that its rows can have.
 fn implied_tags() -> Vec<Implied> {
     let mut all = Vec::<Implied>::new();
     for derived in inventory::iter::<EntityDescriptor> {
-        let known = all.iter().position(|one| one.entity == derived.entity());
-        let mut entity = known.map_or_else(|| Implied::new(derived.entity()), |at| all.swap_remove(at));
+        // Several types may be views of one entity. The entity then has the tags of all of them.
+        let mut entity = match all.iter().position(|one| one.entity == derived.entity()) {
+            Some(at) => all.swap_remove(at),
+            None => Implied::new(derived.entity()),
+        };
         entity.collection = entity.collection.or(derived.collection());
-        let of_tenant = derived.tenant_field().map(|_| "tenant:{id}");
-        derived
-            .tags()
-            .iter()
-            .copied()
-            .chain(derived.collection())
-            .chain(of_tenant)
-            .for_each(|tag| entity.add(tag));
+        for tag in derived.tags() {
+            entity.add(tag);
+        }
+        if let Some(collection) = derived.collection() {
+            entity.add(collection);
+        }
+        if derived.tenant_field().is_some() {
+            entity.add("tenant:{id}");
+        }
         all.push(entity);
     }
     for returned in inventory::iter::<Submitted>.into_iter().filter_map(|function| function.0.entity()) {
         if all.iter().all(|one| one.entity != returned.name) {
-            // It implements `CacheEntity` by hand, and may have any tag.
+            // A returned entity without a derive implements `CacheEntity` by hand, and may have any tag.
             let mut entity = Implied::new(returned.name);
             entity.add("{any}");
             all.push(entity);
@@ -116,7 +123,7 @@ impl CallSite {
         format!("{}@{}", self.name(), self.label())
     }
 
-    /// The escaped namespace, as in keys.
+    /// The escaped namespace, as in keys: the prefix without its final `:`.
     pub(crate) fn escaped_namespace(&self) -> &str {
         let prefix = self.prefix();
         &prefix[..prefix.len() - 1]
@@ -124,14 +131,16 @@ impl CallSite {
 
     /// Whether another function has the same name and version.
     pub(crate) fn has_name_collision(&self) -> bool {
+        // The label of a namesake begins with a zero. Of the real versions, only 0 itself does.
         self.label() != "0" && self.label().starts_with('0')
     }
 
+    /// What follows the `@` in the namespace: the version, or the label from `name_collisions.rs`.
     fn label(&self) -> &str {
         self.escaped_namespace().rsplit('@').next().unwrap_or_default()
     }
 
-    /// Writes the prefix. A thread-local hit needs no string key, so it never reads it.
+    /// Writes the prefix into a key. The key of a thread-local hit has no text, and does not read the prefix.
     #[doc(hidden)]
     #[allow(clippy::inline_always, reason = "each hit calls it")]
     #[inline(always)]
@@ -148,9 +157,12 @@ impl CallSite {
         self.prefix.get().map_or_else(|| self.find_prefix(), AsRef::as_ref)
     }
 
+    /// The first use of a prefix.
     #[cold]
     fn find_prefix(&self) -> &str {
+        // Building the list sets the prefix of each function in it.
         LazyLock::force(&FUNCTIONS);
+        // A function whose library was loaded after that is not in the list. It gets its plain version.
         self.prefix.get_or_init(|| name_collisions::prefix(self, &self.version().to_string()))
     }
 }
@@ -173,6 +185,7 @@ impl Function for CallSite {
     }
 
     fn check_rows(&self, entry: &Arc<Entry>) {
+        // Each descriptor points to the same check, so that a program without entities does not link it.
         if let Some(any) = inventory::iter::<EntityDescriptor>.into_iter().next()
             && let Some(position) = position_of(self)
         {
@@ -208,24 +221,31 @@ impl Function for CallSite {
     }
 
     fn invalidating_attribute(&self) -> String {
-        let in_key = self.key_template().split('{').skip(1).filter_map(|part| part.split('}').next());
-        let words: Vec<_> =
-            in_key.flat_map(|part| part.split(|c: char| !c.is_alphanumeric() && c != '_')).collect();
-        let arguments: Vec<_> =
-            self.facts.arguments.iter().copied().filter(|name| words.contains(name)).collect();
-        // A method is named with its type. The only other capital in the path is that of our own static.
-        let mut path = (self.facts.path)().split([':', '<', '>', ' ']);
-        let owner = path.find(|word| word.starts_with(char::is_uppercase) && *word != "SITE");
-        let owner = owner.map_or_else(String::new, |owner| format!("{owner}::"));
-        format!("#[invalidates({owner}{}({}))]", self.function(), arguments.join(", "))
+        let owner = owner_of(self).map_or_else(String::new, |owner| format!("{owner}::"));
+        format!("#[invalidates({owner}{}({}))]", self.function(), arguments_in_key(self).join(", "))
     }
 
     fn write_at(&self, place: &std::panic::Location<'_>) -> Option<&str> {
         let writer = invalidators()
             .into_iter()
-            .find(|writer| (writer.file(), writer.line()) == (place.file(), place.line()));
+            .find(|writer| writer.file() == place.file() && writer.line() == place.line());
         writer.map(Invalidator::function)
     }
+}
+
+/// The arguments of a function that a placeholder of its key names, such as `user` in `{user.id}`.
+fn arguments_in_key(site: &CallSite) -> Vec<&'static str> {
+    let placeholders = site.key_template().split('{').skip(1).filter_map(|part| part.split('}').next());
+    let words: Vec<_> =
+        placeholders.flat_map(|part| part.split(|c: char| !c.is_alphanumeric() && c != '_')).collect();
+    site.facts.arguments.iter().copied().filter(|name| words.contains(name)).collect()
+}
+
+/// The type that a method belongs to. `None` for a free function.
+fn owner_of(site: &CallSite) -> Option<&'static str> {
+    // A type begins with a capital. The only other word of the path that does is our own `SITE`.
+    let mut words = (site.facts.path)().split([':', '<', '>', ' ']);
+    words.find(|word| word.starts_with(char::is_uppercase) && *word != "SITE")
 }
 
 /// Whether a target such as `users::get_user(user.id)` or `all(list_users)` is this function.
@@ -233,13 +253,18 @@ impl Function for CallSite {
 /// The attribute names the function by its path, and the registry knows its identifier. If several functions
 /// have it, the one in the module of the write is meant.
 pub(crate) fn means(writer: &Invalidator, target: &str, site: &CallSite) -> bool {
-    let path = target.strip_prefix("all(").unwrap_or(target);
-    let path = path.split(['(', ')']).next().unwrap_or_default();
-    let is_named =
-        |site: &CallSite| path.rsplit("::").next().is_some_and(|name| name.trim() == site.function());
-    let is_near = |site: &CallSite| site.module() == writer.module();
-    let has_near = || functions().iter().any(|other| is_named(other) && is_near(other));
-    is_named(site) && (is_near(site) || !has_near())
+    let call = target.strip_prefix("all(").unwrap_or(target);
+    let path = call.split(['(', ')']).next().unwrap_or_default();
+    let identifier = path.rsplit("::").next().unwrap_or_default().trim();
+    if site.function() != identifier {
+        return false;
+    }
+    if site.module() == writer.module() {
+        return true;
+    }
+    let has_nearer_one =
+        functions().iter().any(|other| other.function() == identifier && other.module() == writer.module());
+    !has_nearer_one
 }
 
 fn address(site: &CallSite) -> usize {
@@ -303,9 +328,11 @@ pub(in crate::functions) fn missing_weight(
     if !site.says_memory_only() || site.has_weight() {
         return None;
     }
-    let bounded = match size.is_in_bytes() {
-        Some(is_in_bytes) => is_in_bytes.then(|| "it".to_owned())?,
-        None => format!("its cache `{}`", cache.filter(|cache| cache.engine.config().in_bytes)?.name()),
+    // The size of the function replaces that of its cache.
+    let bounded = match (size.is_in_bytes(), cache) {
+        (Some(true), _) => "it".to_owned(),
+        (None, Some(cache)) if cache.engine.config().in_bytes => format!("its cache `{}`", cache.name()),
+        _ => return None,
     };
     Some(finding!(
         "{site} is `memory_only`, but {bounded} is bounded in bytes and cannot measure the values",
