@@ -60,7 +60,7 @@ pub fn from_hex(text: &str) -> Vec<u8> {
     digits.chunks_exact(2).filter_map(|pair| u8::try_from(pair[0] * 16 + pair[1]).ok()).collect()
 }
 
-/// This thread, if it runs a current-thread runtime. For
+/// The id of this thread, if it is the only one of its tokio runtime. A bus returns it from
 /// [`needs_thread`](crate::CacheInvalidationBus::needs_thread).
 pub fn only_thread_of_runtime() -> Option<std::thread::ThreadId> {
     crate::base::sync::worker::only_thread_of_runtime()
