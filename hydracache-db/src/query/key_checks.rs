@@ -23,6 +23,7 @@ type Place = &'static Location<'static>;
 /// The first statement of each key, and where the program runs it.
 #[derive(Debug, Default)]
 struct Statements {
+    /// By the id of the cache and the key.
     first: HashMap<(u64, String), (String, Place)>,
     /// The pairs of places that were reported.
     reported: HashSet<(Place, Place)>,
@@ -36,7 +37,8 @@ type Databases = HashMap<(u64, String), Option<String>>;
 static DATABASES: LazyLock<Mutex<Databases>> = LazyLock::new(Mutex::default);
 
 impl Statements {
-    /// Records a statement. Returns a warning if the key was used for another one.
+    /// Records a statement. Returns a warning if the key was used for another one, once for each pair of
+    /// places. Statements that differ only in their spaces are the same.
     fn record(&mut self, cache: u64, key: &str, sql: &str, at: Place) -> Option<String> {
         if self.first.len() >= REMEMBERED {
             self.first.clear();
@@ -44,7 +46,11 @@ impl Statements {
         let (first, place) =
             self.first.entry((cache, key.to_owned())).or_insert_with(|| (sql.to_owned(), at));
         let is_same = first.split_whitespace().eq(sql.split_whitespace());
-        if is_same || !self.reported.insert((*place, at)) {
+        if is_same {
+            return None;
+        }
+        let is_new_pair = self.reported.insert((*place, at));
+        if !is_new_pair {
             return None;
         }
         Some(format!(
@@ -79,9 +85,9 @@ impl<V: CacheValue> CacheRead<V> {
         let namespace = self.view.namespace();
         let place = (cache_id(self.view.cache()), namespace.to_owned());
         let mut databases = DATABASES.lock().unwrap_or_else(PoisonError::into_inner);
-        let Some(known) = databases.entry(place).or_insert_with(|| Some(database.clone())) else {
-            return Ok(());
-        };
+        let first = databases.entry(place).or_insert_with(|| Some(database.clone()));
+        // `with_replicas` has allowed several databases.
+        let Some(known) = first else { return Ok(()) };
         if *known == database {
             return Ok(());
         }

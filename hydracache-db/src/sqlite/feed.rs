@@ -30,6 +30,10 @@ struct Shared {
 }
 
 impl Shared {
+    /// Invalidates what a transaction has changed, from its commit hook.
+    ///
+    /// Other connections cannot see the commit yet, so they may load the old rows again. The task therefore
+    /// invalidates a second time, after the commit has completed.
     fn committed(&self, reported: Reported) {
         if reported.lacks_former_ids() {
             for table in &*self.tables {
@@ -84,16 +88,23 @@ impl SqliteFeed {
     pub async fn attach(&self, connection: &mut SqliteConnection) -> ::sqlx::Result<()> {
         add_triggers(&self.shared.tables, connection).await;
         let mut handle = connection.lock_handle().await?;
+        // The three hooks share what the open transaction of this connection has changed.
         let reported = Arc::new(Mutex::new(Reported::default()));
-        let (shared, current) = (Arc::clone(&self.shared), Arc::clone(&reported));
+
+        let shared = Arc::clone(&self.shared);
+        let current = Arc::clone(&reported);
         handle.set_update_hook(move |update| {
             current.lock().unwrap_or_else(PoisonError::into_inner).add(&shared.tables, &update);
         });
-        let (shared, current) = (Arc::clone(&self.shared), Arc::clone(&reported));
+
+        let shared = Arc::clone(&self.shared);
+        let current = Arc::clone(&reported);
         handle.set_commit_hook(move || {
             shared.committed(std::mem::take(&mut *current.lock().unwrap_or_else(PoisonError::into_inner)));
+            // `false` would turn the commit into a rollback.
             true
         });
+
         handle.set_rollback_hook(move || {
             *reported.lock().unwrap_or_else(PoisonError::into_inner) = Reported::default();
         });
@@ -111,6 +122,7 @@ impl SqliteFeed {
     /// Dropping the future only stops the waiting.
     pub async fn caught_up(&self) -> Result<()> {
         let (done, finished) = oneshot::channel();
+        // If the task has stopped, `done` is dropped with the message, and the wait below fails.
         let _ = self.shared.work.send(Work::CatchUp(done));
         finished.await.map_err(|_| {
             DbError::new(DbErrorKind::Connection, Context::of("watch"), "the task of the feed has stopped")

@@ -85,7 +85,7 @@ pub struct FollowerHandle {
     requests: watch::Sender<u64>,
     task: JoinHandle<()>,
     targets: Targets,
-    /// Whether the program has asked for the end.
+    /// Whether [`stop`](Self::stop) was called. Only then is the drop no problem.
     is_stopping: bool,
 }
 
@@ -117,15 +117,20 @@ impl FollowerHandle {
     /// Dropping the future only stops the waiting.
     pub async fn caught_up(&self) -> Result<()> {
         let mut passes = self.shared.passes.subscribe();
-        // The current pass may have started before the commit; the next one has not.
+        // The current pass may have started before the commit. The pass after it has not, so this waits for
+        // two.
         let enough = *passes.borrow_and_update() + 2;
+        // The request makes the follower run its passes now. A caller that waits for a later pass keeps its
+        // request.
         self.requests.send_modify(|requested| *requested = (*requested).max(enough));
-        if passes.wait_for(|passes| *passes >= enough).await.is_err() {
+        let has_stopped = passes.wait_for(|passes| *passes >= enough).await.is_err();
+        if has_stopped {
             let message = "the follower has stopped";
             return Err(DbError::new(DbErrorKind::Outbox, Context::of("follow"), message));
         }
-        self.shared.update(|status| match (&status.last_error, status.connected) {
-            (Some(error), false) => Err(error.clone()),
+        self.shared.update(|status| match &status.last_error {
+            // The error stays in the status after a later pass has succeeded.
+            Some(error) if !status.connected => Err(error.clone()),
             _ => Ok(()),
         })
     }
@@ -142,6 +147,7 @@ impl FollowerHandle {
 impl Drop for FollowerHandle {
     fn drop(&mut self) {
         self.task.abort();
+        // No invalidation of another process arrives from now on, so the values in memory could become old.
         self.targets.distrust_memory();
         if self.is_stopping {
             return;
