@@ -212,7 +212,14 @@ impl Error {
     pub fn caused_by(message: impl Into<String>, cause: impl Into<Box<dyn StdError + Send + Sync>>) -> Self {
         let message = message.into();
         let cause = Some(Arc::from(cause.into()));
-        Self(Arc::new(Inner { kind: ErrorKind::Backend, message, fix_at: None, load: None, position: None, cause }))
+        Self(Arc::new(Inner {
+            kind: ErrorKind::Backend,
+            message,
+            fix_at: None,
+            load: None,
+            position: None,
+            cause,
+        }))
     }
 
     /// The category of the error.

@@ -54,9 +54,9 @@ impl Url {
         match hosts.split(',').map(host).collect::<RedisResult<Vec<_>>>() {
             Ok(hosts) => {
                 let mut problems = problems(hosts[0].addr(), tail);
-                problems.extend(
-                    has_options.then(|| (ProblemKind::IgnoredSetting, finding(OPTIONS, OPTIONS_FIX))),
-                );
+                if has_options {
+                    problems.push((ProblemKind::IgnoredSetting, finding(OPTIONS, OPTIONS_FIX)));
+                }
                 Ok(Self { hosts, watched_as, problems })
             }
             Err(error) if tail.contains('@') => Err(format!("{error}; {ESCAPE}")),
@@ -118,7 +118,9 @@ fn problems(address: &ConnectionAddr, tail: &str) -> Vec<(ProblemKind, Finding)>
     };
     let is_insecure = matches!(address, ConnectionAddr::TcpTls { insecure: true, .. });
     let mut all = Vec::new();
-    all.extend(is_insecure.then(|| (ProblemKind::InsecureTls, finding(UNVERIFIED, UNVERIFIED_FIX))));
+    if is_insecure {
+        all.push((ProblemKind::InsecureTls, finding(UNVERIFIED, UNVERIFIED_FIX)));
+    }
     if tail.contains('@') && !matches!(address, ConnectionAddr::Unix(_)) {
         // What looks like a parameter may be a part of the password.
         all.push(ignored("an `@` after its host", &format!("put the login before the host, and {ESCAPE}")));

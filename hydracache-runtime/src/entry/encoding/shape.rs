@@ -54,9 +54,15 @@ pub(super) fn omitted_fields(value: &dyn erased_serde::Serialize) -> Vec<Name> {
     lists.omitted.unwrap_or_default().into_inner()
 }
 
-/// The name and the number of fields of each struct in a value, as far as it can be serialized.
-pub(crate) fn structs_in(value: &dyn erased_serde::Serialize) -> Vec<(Name, usize)> {
-    let lists = Lists { structs: Some(RefCell::default()), ..Lists::default() };
+/// The name and the number of fields of each struct in the first `parts` of a value, as far as it can be
+/// serialized. A long list of numbers counts as two parts.
+pub(crate) fn structs_in(value: &dyn erased_serde::Serialize, parts: usize) -> Vec<(Name, usize)> {
+    let lists = Lists {
+        are_skipped: true,
+        structs: Some(RefCell::default()),
+        parts_left: Some(parts.into()),
+        ..Lists::default()
+    };
     drop(without_panic(&mut || lists.hash(value).map(drop)));
     lists.structs.unwrap_or_default().into_inner()
 }
@@ -72,7 +78,7 @@ pub(super) fn check(value: &dyn erased_serde::Serialize, written: u64) -> Result
 /// What one walk through a value collects, above all about its long lists of numbers.
 #[derive(Default)]
 struct Lists {
-    /// The walk computes the outline, so it leaves each long list after its first number.
+    /// The walk leaves each long list after its first number, as for the outline.
     are_skipped: bool,
     /// How many numbers the long lists have had so far.
     numbers: Cell<usize>,
@@ -84,6 +90,8 @@ struct Lists {
     omitted: Option<RefCell<Vec<Name>>>,
     /// Set if the caller wants the [`structs_in`] a value.
     structs: Option<RefCell<Vec<(Name, usize)>>>,
+    /// Set if the caller wants only the beginning of a value.
+    parts_left: Option<Cell<usize>>,
 }
 
 /// Adds an item that is new. Without a list, the caller of the walk has not asked for such items.
@@ -158,6 +166,12 @@ impl Shape<'_> {
         // No codec would read such a deep value, and hashing it could overflow the stack.
         if self.depth > MAX_DEPTH {
             return Err(CodecError::new(Exceeded::Depth));
+        }
+        if let Some(left) = &self.lists.parts_left {
+            if left.get() == 0 {
+                return Err(CodecError::new("the cache needs no more of this value; pass this error on"));
+            }
+            left.set(left.get() - 1);
         }
         self.lists.hash_part(seed, self.depth + 1, part)
     }

@@ -1,6 +1,6 @@
 //! Looks for an entity in a value whose type hides it.
 
-use std::fmt::Debug;
+use std::fmt::{self, Debug, Write};
 use std::sync::{Condvar, Mutex};
 use std::time::Duration;
 
@@ -13,6 +13,21 @@ use crate::functions::entity::EntityDescriptor;
 
 /// How long one caller of a function waits for a value to show its parts.
 const PATIENCE: Duration = Duration::from_secs(1);
+
+/// How much of a value is searched: the parts that `Serialize` visits, or the pieces that `Debug` writes. A
+/// caller waits for the search, and the search keeps the value alive. So a model of a gigabyte must not take
+/// longer than a page of rows.
+const MOST_PARTS: usize = 20_000;
+
+/// The most text of `Debug` that is searched. One piece can be a string of any length.
+const MOST_BYTES: usize = 256 << 10;
+
+/// Whether values of the type with this name can contain a struct of the program. `Arc<Vec<f32>>` cannot.
+pub(in crate::functions) fn may_hide_rows(type_name: &str) -> bool {
+    let is_standard = |path: &str| ["core::", "alloc::", "std::"].iter().any(|name| path.starts_with(name));
+    let mut words = type_name.split(['<', '>', '(', ')', '[', ']', ',', ';', ' ', '&']);
+    words.any(|word| word == "dyn" || (word.contains("::") && !is_standard(word)))
+}
 
 /// How a value shows its parts.
 #[derive(Debug, Clone, Copy)]
@@ -54,15 +69,44 @@ impl ValueView {
 
     fn read(self, value: &AnyValue) -> Parts {
         match self {
-            Self::Printed(printed) => Parts::Printed(View::printed(printed(value))),
-            Self::Serialized(serialized) => Parts::Structs(structs_in(serialized(value))),
+            Self::Printed(printed) => Parts::Printed(View::printed(&Beginning(printed(value)))),
+            Self::Serialized(serialized) => Parts::Structs(structs_in(serialized(value), MOST_PARTS)),
         }
+    }
+}
+
+/// Prints only the beginning of a value. [`View`] reads a text whose brackets are still open.
+struct Beginning<'a>(&'a dyn Debug);
+
+impl Debug for Beginning<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let mut start = Start::default();
+        // The error only says that the value goes on.
+        _ = write!(start, "{:?}", self.0);
+        f.write_str(&start.text)
+    }
+}
+
+/// Collects a text, and fails when it has enough. Only an error makes `Debug` leave its loops.
+#[derive(Default)]
+struct Start {
+    text: String,
+    pieces: usize,
+}
+
+impl Write for Start {
+    fn write_str(&mut self, piece: &str) -> fmt::Result {
+        self.pieces += 1;
+        if self.pieces > MOST_PARTS || self.text.len() + piece.len() > MOST_BYTES {
+            return Err(fmt::Error);
+        }
+        self.text.write_str(piece)
     }
 }
 
 /// What one value has shown.
 pub(in crate::functions) enum Parts {
-    /// `None` if the text is too large, or `Debug` has panicked.
+    /// `None` if the value is too deep, or `Debug` has panicked.
     Printed(Option<View>),
     /// The name of each struct in the value, with the number of its fields.
     Structs(Vec<(&'static str, usize)>),
@@ -78,5 +122,73 @@ impl Parts {
             Self::Printed(view) => view.as_ref().is_some_and(|view| view.has_struct(name, fields)),
             Self::Structs(structs) => structs.contains(&(name, fields.len())),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::any::type_name;
+    use std::cell::Cell;
+    use std::collections::HashMap;
+
+    use serde::{Serialize, Serializer};
+
+    use super::*;
+
+    #[derive(Debug, Serialize)]
+    struct Row {
+        id: u64,
+    }
+
+    /// A million rows, and how many of them were shown.
+    #[derive(Default)]
+    struct Rows(Cell<usize>);
+
+    impl Rows {
+        fn each(&self) -> impl Iterator<Item = Row> {
+            (0..1_000_000).map(|id| {
+                self.0.set(self.0.get() + 1);
+                Row { id }
+            })
+        }
+    }
+
+    impl Debug for Rows {
+        fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+            self.each().try_for_each(|row| write!(f, "{row:?}, "))
+        }
+    }
+
+    impl Serialize for Rows {
+        fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+            serializer.collect_seq(self.each())
+        }
+    }
+
+    #[test]
+    fn a_large_value_shows_its_first_rows_through_debug() {
+        let rows = Rows::default();
+        assert!(View::printed(&Beginning(&Some(&rows))).unwrap().has_struct("Row", &["id"]));
+        assert!(rows.0.get() <= MOST_PARTS, "{} rows were printed", rows.0.get());
+    }
+
+    #[test]
+    fn a_large_value_shows_its_first_rows_through_serde() {
+        let rows = Rows::default();
+        assert_eq!(structs_in(&rows, MOST_PARTS), [("Row", 1)]);
+        assert!(rows.0.get() <= MOST_PARTS, "{} rows were serialized", rows.0.get());
+    }
+
+    #[test]
+    fn serde_shows_a_row_behind_a_long_list_of_numbers() {
+        assert_eq!(structs_in(&(vec![0.5_f32; 1_000_000], Row { id: 1 }), MOST_PARTS), [("Row", 1)]);
+    }
+
+    #[test]
+    fn only_a_type_with_parts_from_outside_the_standard_library_is_searched() {
+        assert!(!may_hide_rows(type_name::<Arc<Vec<f32>>>()));
+        assert!(!may_hide_rows(type_name::<HashMap<String, Option<(u8, [&str; 2])>>>()));
+        assert!(may_hide_rows(type_name::<Arc<Vec<(u8, Row)>>>()));
+        assert!(may_hide_rows(type_name::<Arc<dyn Debug>>()));
     }
 }

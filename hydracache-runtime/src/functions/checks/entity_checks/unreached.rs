@@ -6,6 +6,7 @@ use std::sync::{LazyLock, OnceLock};
 use super::{Write, report, writes};
 use crate::base::sync::Arc;
 use crate::entry::Entry;
+use crate::functions::checks::value_view::may_hide_rows;
 use crate::functions::descriptors::call_site::CallSite;
 use crate::functions::descriptors::tag_template::TagTemplate;
 use crate::functions::entity::EntityDescriptor;
@@ -43,6 +44,9 @@ pub(super) fn check(position: usize, entry: &Arc<Entry>) {
         return;
     }
     let Some(view) = site.facts.view else { return };
+    if !site.value_type().is_some_and(may_hide_rows) {
+        return;
+    }
     let Some(parts) = view.parts_of(entry) else {
         search.is_given_up.store(true, Ordering::Relaxed);
         return;

@@ -117,7 +117,10 @@ impl FolderLock {
                 self.is_stuck.store(true, Ordering::Relaxed);
                 Some(Err(io::Error::new(
                     io::ErrorKind::TimedOut,
-                    finding!("another process holds the lock of the folder", fix = "resume or end that process"),
+                    finding!(
+                        "another process holds the lock of the folder",
+                        fix = "resume or end that process"
+                    ),
                 )))
             }
         })
