@@ -81,6 +81,18 @@ fn an_abandoned_write_reaches_a_cache_that_was_first_used_while_it_ran() {
 }
 
 #[test]
+fn an_abandoned_write_reaches_a_cache_that_is_first_used_before_its_limit() {
+    timed(HydraCache::local(), |pass| {
+        assert!(by_tag().now_or_never().is_none());
+        let early = HydraCache::local().build();
+        assert_eq!((bio_in(&early, 1), bio_in(&early, 2)), (1, 2), "the write has committed between the two");
+        pass(LIMIT);
+        let late = HydraCache::local().build();
+        assert_eq!((bio_in(&late, 2), bio_in(&late, 3)), (2, 2), "the limit has passed");
+    });
+}
+
+#[test]
 fn nothing_is_cached_while_an_abandoned_write_may_still_commit() {
     let writes: [fn(); 5] = [
         || assert!(by_key().now_or_never().is_none()),
