@@ -25,7 +25,7 @@ impl Dependency {
         self.version.last_invalidated() <= self.stamp
     }
 
-    /// The key by which a set is sorted. The kind comes first, so the wide kinds are at the end.
+    /// The key by which a set is sorted. The kind comes first, so the wide kinds and `AnyTag` are at the end.
     #[inline]
     pub(super) fn order(&self) -> (Kind, *const TagVersion) {
         (self.kind, Arc::as_ptr(&self.version))
@@ -35,7 +35,7 @@ impl Dependency {
         Name { kind: self.kind, text: self.version.text().to_owned() }
     }
 
-    /// Whether the dependency stands for a group of names.
+    /// Whether the dependency is a coarse one that can replace exact ones. `AnyTag` replaces none.
     pub(super) fn is_wide(&self) -> bool {
         matches!(self.kind, Kind::KeyPrefix | Kind::TagPrefix | Kind::Anything)
     }

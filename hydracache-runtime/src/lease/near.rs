@@ -36,7 +36,7 @@ impl SeenMarkers {
         Self(names.iter().map(|name| (Self::hash(name), unread)).collect())
     }
 
-    /// If these are placeholders, adds one for each tag that the loaded value has brought, with the same
+    /// If these are placeholders, adds one for each of the tags, with the same
     /// time. The names of markers are not known in this layer, so the hashes are those of the bare tags.
     #[cold]
     pub(crate) fn add_unread<'a>(&mut self, tags: impl Iterator<Item = &'a str>) {

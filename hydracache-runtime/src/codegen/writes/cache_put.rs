@@ -205,7 +205,8 @@ impl<V: Clone + Send + Sync + 'static> CachePutGuard<V> {
 }
 
 impl<V> CachePutGuard<V> {
-    /// What the write outdates: the key of its entry. With a second tier, the body first waits for a read there.
+    /// What the write outdates: the key of its entry. With a second tier, the body first waits for a read
+    /// there.
     #[track_caller]
     pub fn targets(&self) -> WriteTargets {
         process::record_write(Location::caller());

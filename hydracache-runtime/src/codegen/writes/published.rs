@@ -28,7 +28,8 @@ impl Published {
         confirmation
     }
 
-    /// Waits for other processes, for `at = "before"`. The audit repeats no calls, because the write is still to come.
+    /// Waits for other processes, for `at = "before"`. The audit repeats no calls, because the write is still
+    /// to come.
     pub async fn wait_before_write(self) {
         Confirmation::new(self.publication().await);
     }

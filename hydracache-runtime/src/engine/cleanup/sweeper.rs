@@ -280,7 +280,7 @@ fn visit(engine: Arc<Engine>) {
     let is_urgent = was_hurried && engine.validity.tags.is_full();
     if is_urgent || (state.is_due(|| engine.now()) && *state.paused_until.lock() <= began) {
         engine.sweep();
-        // So the sweeper spends at most a twentieth of a core on one cache.
+        // So the sweeper spends at most a twentieth of a core on one cache, unless a pass is urgent.
         *state.paused_until.lock() = Instant::now() + 20 * began.elapsed();
     }
 }

@@ -7,6 +7,9 @@ use std::panic::Location;
 
 use crate::problem::{ProblemKind, Problems, report};
 
+/// The log filters of users name this.
+const LOG_TARGET: &str = "hydracache_runtime::functions::mistakes";
+
 /// One mistake in an attribute.
 #[derive(Debug)]
 pub struct Mistake {
@@ -43,13 +46,14 @@ pub(in crate::functions) fn report_all(problems: &Problems) {
         let place = format!("`{function}` ({}:{})", location.file(), location.line());
         match found {
             Found::ConstantKey { key, argument } => report!(
+                target: LOG_TARGET,
                 problems,
                 ProblemKind::ConstantKey,
                 function,
                 "the key of {place} is the fixed text `{key}`, which leaves out `{argument}`"
             ),
             Found::LiteralPlaceholder { text } => {
-                report!(problems, ProblemKind::LiteralPlaceholder, function, "{place} has the text `{text}`");
+                report!(target: LOG_TARGET, problems, ProblemKind::LiteralPlaceholder, function, "{place} has the text `{text}`");
             }
         }
     }

@@ -15,8 +15,8 @@ use crate::functions::entity::EntityDescriptor;
 const PATIENCE: Duration = Duration::from_secs(1);
 
 /// How much of a value is searched: the parts that `Serialize` visits, or the pieces that `Debug` writes. A
-/// caller waits for the search, and the search keeps the value alive. So a model of a gigabyte must not take
-/// longer than a page of rows.
+/// caller waits for the search, and the search keeps the value alive. So a model of a gigabyte must not be
+/// printed whole.
 const MOST_PARTS: usize = 20_000;
 
 /// The most text of `Debug` that is searched. One piece can be a string of any length.
@@ -87,7 +87,8 @@ impl Debug for Beginning<'_> {
     }
 }
 
-/// Collects a text, and fails when it has enough. Only an error makes `Debug` leave its loops.
+/// Collects a text, and fails when it has enough. After that error, the `Debug` of a list still
+/// walks its elements, but formats none.
 #[derive(Default)]
 struct Start {
     text: String,
@@ -106,7 +107,7 @@ impl Write for Start {
 
 /// What one value has shown.
 pub(in crate::functions) enum Parts {
-    /// `None` if the value is too deep, or `Debug` has panicked.
+    /// `None` if the value is too deep or shows no data, or if `Debug` has panicked.
     Printed(Option<View>),
     /// The name of each struct in the value, with the number of its fields.
     Structs(Vec<(&'static str, usize)>),

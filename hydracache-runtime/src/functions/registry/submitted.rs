@@ -25,6 +25,9 @@ use crate::key::{
 };
 use crate::problem::{Finding, ProblemKind, Problems, finding, report};
 
+/// The log filters of users name this.
+const LOG_TARGET: &str = "hydracache_runtime::functions::submitted";
+
 /// The registration of one annotated function.
 #[doc(hidden)]
 #[derive(Debug)]
@@ -208,6 +211,7 @@ impl Function for CallSite {
     fn report_lost_load(&self, problems: &Problems) {
         if !self.settings().contains(&("adopt", "false")) {
             report!(
+                target: LOG_TARGET,
                 problems,
                 ProblemKind::LostLoad,
                 self.name(),
