@@ -13,7 +13,7 @@ use crate::base::sync::PlainMutex;
 use crate::cache::bulk::distinct;
 use crate::codegen::reads::locate::warn_of;
 use crate::functions::descriptors::call_site::CallSite;
-use crate::functions::runtime::function_state::FunctionState;
+use crate::functions::descriptors::function_state::FunctionState;
 use crate::functions::runtime::with_function;
 use crate::problem::ProblemKind;
 

@@ -13,10 +13,10 @@ use crate::codegen::{Description, Returned};
 use crate::entry::cached::Cached;
 use crate::entry::type_info::serializable;
 use crate::entry::value::{CacheValue, MemoryValue, ValueFormat, debug};
-use crate::functions::checks::value_view::ValueView;
 use crate::functions::descriptors::call_site::CallSite;
 use crate::functions::entity::Entities;
 use crate::functions::entity::in_values::EntityType;
+use crate::functions::entity::value_view::ValueView;
 use crate::load::error_sharing::ErrorCloner;
 
 /// The type of a value. An inherent item whose bounds hold takes precedence over that of [`PlainValue`].

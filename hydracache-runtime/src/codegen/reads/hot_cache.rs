@@ -20,8 +20,8 @@ use crate::entry::cached::{Origin, Source};
 use crate::entry::value::Format;
 use crate::event::Count;
 use crate::functions::descriptors::call_site::CallSite;
+use crate::functions::descriptors::function_state::FunctionState;
 use crate::functions::runtime::CurrentFunction;
-use crate::functions::runtime::function_state::FunctionState;
 use crate::key::{CallKey, CompactKey, Key, KeyBuf, KeyHead, KeyParts, KeyRef};
 use crate::memory::{HotEntry, HotSlot, KeySpace};
 

@@ -12,7 +12,7 @@ use crate::engine::Function as _;
 use crate::engine::{Claim, Engine, TaskScope};
 use crate::event::{Count, Counters};
 use crate::functions::descriptors::call_site::{CacheChoice, CallSite};
-use crate::functions::runtime::function_state::FunctionState;
+use crate::functions::descriptors::function_state::FunctionState;
 use crate::functions::runtime::with_function;
 use crate::functions::runtime::with_problems;
 use crate::key::overrides::Overrides;

@@ -6,7 +6,7 @@ use serde::Serialize;
 
 use crate::audit::process;
 use crate::engine::Function;
-use crate::functions::registry::submitted;
+use crate::functions::submitted;
 
 /// The most names that a line of the text has.
 const MAX_NAMES: usize = 20;

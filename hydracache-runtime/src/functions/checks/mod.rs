@@ -5,14 +5,9 @@
 //! | `mistakes.rs` | mistakes in the options of one attribute |
 //! | `tags.rs` | tags that are invalidated although nothing carries them |
 //! | `entity_checks/` | writes of an entity that reach too little, or too much |
-//! | `value_view.rs` | an entity in a value whose type hides it |
-//! | `feed_gaps.rs`, `feed_checks.rs` | functions that the triggers of a change feed do not reach |
 //! | `test_failure.rs` | which of these mistakes fail a `#[hydracache::test]` |
 
 pub(super) mod entity_checks;
-pub(crate) mod feed_checks;
-pub(crate) mod feed_gaps;
 pub(crate) mod mistakes;
 pub(crate) mod tags;
 pub(crate) mod test_failure;
-pub(crate) mod value_view;

@@ -4,7 +4,7 @@ use crate::functions::descriptors::call_site::CallSite;
 use crate::functions::descriptors::tag_template::TagTemplate;
 use crate::functions::entity::EntityDescriptor;
 use crate::functions::entity::shown::ShownField;
-use crate::functions::registry::submitted;
+use crate::functions::submitted;
 use crate::functions::suggestion::did_you_mean;
 use crate::key::tag::implied::Implied;
 use crate::key::tag::shorthand;

@@ -7,13 +7,13 @@ use std::time::Duration;
 
 use super::module_defaults::{self, Defaults};
 use super::own_size::OwnSize;
-use super::source_location::source_location;
 use crate::base::time::text::read_duration;
 use crate::entry::load_policy::LoadPolicy;
 use crate::entry::options::{CacheOptions, RefreshOptions};
-use crate::functions::checks::value_view::ValueView;
+use crate::functions::descriptors::function_state::FunctionState;
 use crate::functions::entity::in_values::EntityType;
-use crate::functions::runtime::function_state::FunctionState;
+use crate::functions::entity::value_view::ValueView;
+use crate::functions::source_location::source_location;
 use crate::key::KnownStem;
 use crate::key::definitions::Declared;
 use crate::memory::Size;

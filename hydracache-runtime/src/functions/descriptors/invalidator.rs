@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use super::source_location::source_location;
+use crate::functions::source_location::source_location;
 
 /// Describes one `#[invalidates]` or `#[cache_put]` attribute.
 ///

@@ -8,11 +8,13 @@
 //! | `in_values.rs` | the tags that the entry of such a value gets |
 //! | `shown.rs` | the rows inside the fields of an entity, and their tags |
 //! | `fields.rs` | finds out at compile time which fields hold such rows |
+//! | `value_view.rs` | looks for rows in a value whose type hides them |
 
 mod containers;
 pub(crate) mod fields;
 pub(crate) mod in_values;
 pub(crate) mod shown;
+pub(crate) mod value_view;
 
 use std::fmt;
 
@@ -20,7 +22,7 @@ pub use self::containers::Entities;
 use self::shown::Walk;
 use crate::base::sync::Arc;
 use crate::entry::Entry;
-use crate::functions::descriptors::source_location::source_location;
+use crate::functions::source_location::source_location;
 use crate::key::tag::{Tag, TagSet};
 use crate::key::{CacheKey, CacheKeyBuilder, EntityId, KeySegment};
 use crate::problem::Problems;

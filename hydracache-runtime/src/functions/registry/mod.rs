@@ -2,11 +2,11 @@
 //!
 //! | file | contains |
 //! |---|---|
-//! | `submitted.rs` | collects the descriptors in a fixed order, and answers what depends on all of them |
-//! | `name_collisions.rs` | keeps the keys of functions with the same name apart |
+//! | `loader.rs` | the descriptor of a `#[cached]` function with `loader`, which can be called by its name |
+//! | `for_peers.rs` | lets other nodes of a cluster call these functions |
 
-mod name_collisions;
-pub(crate) mod submitted;
+pub(crate) mod for_peers;
+pub(crate) mod loader;
 
 use bytes::Bytes;
 use serde::Serialize;
@@ -15,9 +15,10 @@ use serde::de::DeserializeOwned;
 use crate::base::error::{CacheResult, Error, ErrorKind};
 use crate::functions::descriptors::call_site::CallSite;
 use crate::functions::descriptors::invalidator::Invalidator;
-use crate::functions::descriptors::loader::{Loader, Loading, decode, encode, loaders};
 use crate::functions::entity::EntityDescriptor;
+use crate::functions::registry::loader::{Loader, Loading, decode, encode, loaders};
 use crate::functions::runtime::Runtime;
+use crate::functions::submitted;
 
 /// Lists everything that is annotated in this program, including linked library crates. Nothing needs to be
 /// called first.

@@ -10,7 +10,7 @@ use crate::cache::builder::LocalBuilder;
 use crate::engine::all_engines;
 use crate::functions::auditing;
 use crate::functions::config::HydraCacheConfig;
-use crate::functions::registry::submitted;
+use crate::functions::submitted;
 
 /// The former path of this module, which the log filters of users name.
 const LOG_TARGET: &str = "hydracache_runtime::functions::process_caches";

@@ -10,7 +10,7 @@ use super::reloads::ReloadReport;
 use crate::base::time::text::read_duration;
 use crate::event::MissReason;
 use crate::functions::descriptors::call_site::CallSite;
-use crate::functions::descriptors::loader::loaders;
+use crate::functions::registry::loader::loaders;
 use crate::insight::caches::own_size::OwnSizeReport;
 use crate::insight::numbers::{float, millis, ratio, rounded, unix_millis, whole_millis};
 use crate::insight::rows::history::Window;

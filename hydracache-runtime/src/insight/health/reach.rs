@@ -2,7 +2,7 @@
 
 use crate::functions::descriptors::call_site::CallSite;
 use crate::functions::entity::EntityDescriptor;
-use crate::functions::registry::submitted;
+use crate::functions::submitted;
 use crate::insight::writes::invalidated_by::InvalidatedBy;
 
 /// What one write ends.

@@ -12,7 +12,7 @@ use super::reach::Reach;
 use crate::event::{Count, LoadFailure, MissReason};
 use crate::functions::config::variable_of_function;
 use crate::functions::descriptors::call_site::CallSite;
-use crate::functions::registry::submitted::functions;
+use crate::functions::submitted::functions;
 use crate::insight::caches::contents::Share;
 use crate::insight::functions::report::FunctionReport;
 use crate::insight::numbers::{float, spell, unix_millis};

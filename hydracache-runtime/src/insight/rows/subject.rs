@@ -5,8 +5,8 @@ use crate::cache::HydraCache;
 use crate::event::queries::{QUERIES, Query};
 use crate::event::{Counters, Histogram};
 use crate::functions::descriptors::call_site::CallSite;
+use crate::functions::descriptors::function_state::FunctionState;
 use crate::functions::runtime::Runtime;
-use crate::functions::runtime::function_state::FunctionState;
 use crate::sharing::link;
 
 /// An annotated function, a database query, or the other calls of a cache.

@@ -4,7 +4,7 @@ use serde::Serialize;
 
 use crate::engine::Scope;
 use crate::functions::descriptors::invalidator::Invalidator;
-use crate::functions::registry::submitted;
+use crate::functions::submitted;
 use crate::observe::journal::Author;
 
 /// A place in the source code that invalidates.

@@ -6,10 +6,10 @@ use serde::Serialize;
 use super::authors::name_of;
 use crate::functions::descriptors::call_site::CallSite;
 use crate::functions::descriptors::invalidator::Invalidator;
-use crate::functions::descriptors::loader::loaders;
 use crate::functions::descriptors::tag_template::TagTemplate;
 use crate::functions::entity::EntityDescriptor;
-use crate::functions::registry::submitted;
+use crate::functions::registry::loader::loaders;
+use crate::functions::submitted;
 use crate::insight::Insight;
 
 /// A write that invalidates or stores results of a cached function.

@@ -11,7 +11,7 @@ use crate::base::sync::Arc;
 use crate::engine::Scope;
 use crate::functions::descriptors::call_site::CallSite;
 use crate::functions::descriptors::tag_template::TagTemplate;
-use crate::functions::registry::submitted;
+use crate::functions::submitted;
 use crate::insight::Insight;
 use crate::insight::numbers::{float, rounded};
 use crate::key::StoreKey;

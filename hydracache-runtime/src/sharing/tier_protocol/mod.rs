@@ -13,8 +13,7 @@
 //! | `moved.rs` | finds a value whose type was in another module |
 //! | `siblings.rs` | keeps the values of caches apart that differ only by their names in a runtime |
 //! | `claims.rs` | one process does a piece of work, and the others wait while it lives |
-//! | `store.rs` | stores a loaded value, if nothing happened to its key meanwhile |
-//! | `store_steps.rs` | the calls of the tier that this takes |
+//! | `store/` | stores a loaded value, if nothing happened to its key meanwhile |
 //! | `late_tags.rs` | proves that the tags of a value were not invalidated during its load |
 //! | `absences.rs` | the marker of a `None` or an empty list of entities |
 //! | `overwrite.rs` | `refresh` and `#[cache_put]` outdate all other values of their key |
@@ -55,7 +54,6 @@ mod record_of;
 mod refresh_all;
 mod siblings;
 mod store;
-mod store_steps;
 mod types;
 mod unread;
 

@@ -1,5 +1,6 @@
 //! The parts of the record of an entry: its bytes, its times, and the functions that have made it.
 
+use std::collections::BTreeSet;
 use std::sync::Weak;
 use std::time::Duration;
 
@@ -17,6 +18,13 @@ use crate::lease::Marker;
 use crate::problem::ProblemKind;
 use crate::sharing::identity::definitions_of;
 use crate::sharing::tier_storage::History;
+
+/// A value that is ready for the tier.
+pub(super) struct EncodedValue {
+    /// The names of the markers of what the value was made of.
+    pub(super) inner: BTreeSet<String>,
+    pub(super) payload: Bytes,
+}
 
 /// The life of a value in the tier.
 pub(super) struct Kept {

@@ -11,7 +11,7 @@ use xxhash_rust::xxh3::xxh3_128;
 
 use super::SecondTier;
 use super::overwrite::KeyChange;
-use super::store_steps::EncodedValue;
+use super::record_of::EncodedValue;
 use crate::entry::encoding::note;
 use crate::lease::Marker;
 use crate::sharing::tier_storage::{Record, TierRead};

@@ -5,7 +5,7 @@ use crate::engine::collection_of_any_row;
 use crate::functions::descriptors::call_site::CallSite;
 use crate::functions::descriptors::tag_template::TagTemplate;
 use crate::functions::entity::EntityDescriptor;
-use crate::functions::registry::submitted;
+use crate::functions::submitted;
 use crate::functions::suggestion::did_you_mean;
 use crate::problem::{Finding, ProblemKind, Problems, finding};
 

@@ -16,7 +16,7 @@ use crate::functions::descriptors::call_site::CallSite;
 use crate::functions::descriptors::invalidator::Invalidator;
 use crate::functions::descriptors::tag_template::TagTemplate;
 use crate::functions::entity::{EntityDescriptor, EntityFacts};
-use crate::functions::registry::submitted;
+use crate::functions::submitted;
 use crate::problem::{Finding, ProblemKind, Problems, report};
 
 /// The former path of these checks, which the log filters of users name.

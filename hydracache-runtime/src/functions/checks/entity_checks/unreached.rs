@@ -6,12 +6,12 @@ use std::sync::{LazyLock, OnceLock};
 use super::{Write, report, writes};
 use crate::base::sync::Arc;
 use crate::entry::Entry;
-use crate::functions::checks::value_view::may_hide_rows;
 use crate::functions::descriptors::call_site::CallSite;
 use crate::functions::descriptors::tag_template::TagTemplate;
 use crate::functions::entity::EntityDescriptor;
 use crate::functions::entity::shown::ShownField;
-use crate::functions::registry::submitted;
+use crate::functions::entity::value_view::may_hide_rows;
+use crate::functions::submitted;
 use crate::problem::{OF_PROCESS, ProblemKind, finding};
 
 /// An entity whose writes would miss the function, if its values turned out to contain such rows.

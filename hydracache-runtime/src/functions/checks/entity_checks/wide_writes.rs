@@ -4,7 +4,7 @@ use super::{Write, is_row_tag};
 use crate::functions::descriptors::call_site::CallSite;
 use crate::functions::descriptors::tag_template::TagTemplate;
 use crate::functions::entity::EntityDescriptor;
-use crate::functions::registry::submitted;
+use crate::functions::submitted;
 use crate::key::tag::shorthand;
 use crate::problem::{Finding, finding};
 

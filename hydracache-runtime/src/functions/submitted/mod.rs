@@ -1,11 +1,14 @@
 //! Collects the descriptors that the attributes of this program have registered, and checks them.
 //!
 //! `inventory` returns them in link order. They are sorted here, so that the order is always the same.
+//!
+//! `name_collisions.rs` keeps the keys of functions with the same name apart.
+
+mod name_collisions;
 
 use std::collections::HashMap;
 use std::sync::{LazyLock, Once};
 
-use super::name_collisions;
 use crate::base::sort::sort_by_key;
 use crate::base::sync::Arc;
 use crate::cache::HydraCache;
@@ -24,9 +27,6 @@ use crate::key::{
     register_versions,
 };
 use crate::problem::{Finding, ProblemKind, Problems, finding, report};
-
-/// The log filters of users name this.
-const LOG_TARGET: &str = "hydracache_runtime::functions::submitted";
 
 /// The registration of one annotated function.
 #[doc(hidden)]
@@ -211,7 +211,6 @@ impl Function for CallSite {
     fn report_lost_load(&self, problems: &Problems) {
         if !self.settings().contains(&("adopt", "false")) {
             report!(
-                target: LOG_TARGET,
                 problems,
                 ProblemKind::LostLoad,
                 self.name(),

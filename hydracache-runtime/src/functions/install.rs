@@ -2,9 +2,9 @@
 
 use std::panic::Location;
 
-use super::{INSTALLED, Installed, Runtime, RuntimeBuilder, refuse};
 use crate::base::error::{Error, ErrorKind};
-use crate::functions::descriptors::loader::loaders;
+use crate::functions::registry::loader::loaders;
+use crate::functions::runtime::{INSTALLED, Installed, Runtime, RuntimeBuilder, refuse};
 use crate::problem::Finding;
 
 impl RuntimeBuilder {

@@ -1,4 +1,4 @@
-//! The calls of the tier that store a loaded value. `store.rs` starts them.
+//! The calls of the tier that store a loaded value. `mod.rs` starts them.
 //!
 //! 1. A first use or an overwrite settles the markers of the key.
 //! 2. The markers of the tags that the value has added are read.
@@ -10,22 +10,15 @@ use std::time::Duration;
 
 use bytes::Bytes;
 
-use super::record_of::Kept;
-use super::store::{Target, lacks_markers, stays_here};
+use super::{Target, lacks_markers, stays_here};
 use crate::base::error::CacheResult;
 use crate::base::fault_injection::{PlantedBug, planted};
 use crate::entry::Entry;
 use crate::entry::encoding::Envelope;
 use crate::invalidation::Ticket;
 use crate::lease::{CopyUse, Marker, SeenMarkers};
+use crate::sharing::tier_protocol::record_of::{EncodedValue, Kept};
 use crate::sharing::tier_storage::Token;
-
-/// A value that is ready for the tier.
-pub(super) struct EncodedValue {
-    /// The names of the markers of what the value was made of.
-    pub(super) inner: BTreeSet<String>,
-    pub(super) payload: Bytes,
-}
 
 /// Whether the tier has the value after a write.
 pub(super) enum Outcome {

@@ -4,13 +4,13 @@ use std::collections::BTreeSet;
 
 use async_trait::async_trait;
 
-use super::{Runtime, with_function};
 use crate::base::error::{CacheResult, Error, ErrorKind};
 use crate::base::sync::Arc;
 use crate::engine::InScope;
 use crate::functions::descriptors::call_site::CallSite;
-use crate::functions::descriptors::loader::loaders;
 use crate::functions::registry::Registry;
+use crate::functions::registry::loader::loaders;
+use crate::functions::runtime::{Runtime, with_function};
 use crate::problem::ProblemKind;
 use crate::sharing::cluster::{PeerFunctions, PeerValue};
 use crate::sharing::session;

@@ -8,7 +8,7 @@ use crate::functions::descriptors::invalidator::Invalidator;
 use crate::functions::descriptors::tag_template::TagTemplate;
 use crate::functions::entity::EntityDescriptor;
 use crate::functions::entity::shown::ShownField;
-use crate::functions::registry::submitted;
+use crate::functions::submitted;
 use crate::problem::{Finding, ProblemKind, finding};
 
 /// A tag that the triggers of a table invalidate.

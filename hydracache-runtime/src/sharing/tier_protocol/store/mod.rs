@@ -1,17 +1,20 @@
 //! Writes: a loaded value, stored if nothing happened to its key since the load began.
 
+mod steps;
+
 use std::collections::BTreeSet;
 use std::future::Future;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
+use self::steps::Outcome;
 use super::SecondTier;
 use super::claims::HeldClaim;
 use super::inner::EVERY_TAG;
 use super::late_tags::BeforeLoad;
 use super::overwrite::Overwrite;
+use super::record_of::EncodedValue;
 use super::record_of::Encoder;
 use super::refresh_all::FirstUse;
-use super::store_steps::{EncodedValue, Outcome};
 use super::types::Group;
 use crate::base::fault_injection::{PlantedBug, planted};
 use crate::base::sync::stack::grow_stack;
@@ -217,7 +220,7 @@ impl Target {
         }
     }
 
-    /// Starts the steps of `store_steps.rs`, and counts their outcome. Without `shared`, they store nothing,
+    /// Starts the steps of `steps.rs`, and counts their outcome. Without `shared`, they store nothing,
     /// and only give the entry its markers and its lease.
     fn dispatch(mut self, by: Writer, entry: Arc<Entry>, shared: Option<SharedValue>, copy_use: CopyUse) {
         self.lag = by.lag;

@@ -10,10 +10,10 @@ use bytes::Bytes;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use super::call_site::CallSite;
 use crate::base::error::{CacheResult, Error, ErrorKind};
-use crate::functions::registry::submitted::sorted;
+use crate::functions::descriptors::call_site::CallSite;
 use crate::functions::runtime::Runtime;
+use crate::functions::submitted::sorted;
 use crate::problem::{Finding, finding};
 use crate::sharing::cluster::PeerValue;
 
