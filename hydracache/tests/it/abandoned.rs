@@ -63,7 +63,7 @@ fn timed(cache: hydracache::LocalBuilder, test: impl FnOnce(&dyn Fn(Duration))) 
     runtime_over(cache.clone()).sync_scope(|| test(&pass));
 }
 
-#[cached(cache = own, skip(row), tags = ["bio:1"])]
+#[cached(cache = own, skip(own, row), tags = ["bio:1"])]
 fn bio_in(own: &HydraCache, row: u32) -> u32 {
     row
 }
