@@ -30,11 +30,21 @@ pub(crate) async fn change(here: &Process, there: &Process, to: u32) {
 
 /// Checks that one process finds in the tier what the other has loaded.
 pub(crate) async fn assert_shared(here: &Process, there: &Process) {
-    there.until(true).await;
-    here.share("shared").await;
-    let loads = there.loads.load(Ordering::SeqCst);
-    there.read("shared").await;
-    assert_eq!(there.loads.load(Ordering::SeqCst), loads, "the value comes from the server");
+    let mut key = "shared".to_owned();
+    loop {
+        let failures = there.status().failures;
+        there.until(true).await;
+        here.share(&key).await;
+        let loads = there.loads.load(Ordering::SeqCst);
+        there.read(&key).await;
+        if there.loads.load(Ordering::SeqCst) == loads {
+            return;
+        }
+        // On a busy machine the server can miss the timeout of 100 ms, and then a load is right.
+        assert!(there.status().failures > failures, "the server has answered, but without the value");
+        // `there` has the last key in its own memory now.
+        key = unique();
+    }
 }
 
 #[test]
