@@ -1,6 +1,7 @@
 //! Three nodes in this process, of which the last can be cut off. Other test programs include it.
 
-use std::net::TcpListener;
+#[path = "../../../hydracache-runtime/tests/support/ports.rs"]
+mod ports;
 
 use crate::nodes::{Node, settings};
 use crate::proxy::Proxy;
@@ -9,8 +10,7 @@ use crate::proxy::Proxy;
 pub(crate) async fn three([first, second, last]: [&str; 3]) -> ([Node; 3], Proxy) {
     let first = Node::start(settings(first, &[])).await;
     let second = Node::start(settings(second, &[&first])).await;
-    let (proxy, free) =
-        (Proxy::start().unwrap(), TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap());
+    let (proxy, free) = (Proxy::start().unwrap(), ports::free_address());
     proxy.set_target(Some(free));
     let last = Node::start(
         settings(last, &[&first]).listen(free.to_string()).advertise(proxy.address().to_string()),

@@ -1,5 +1,8 @@
 //! A cluster without a majority: what its nodes say, and a start with caching switched off.
 
+#[path = "../../../hydracache-runtime/tests/support/ports.rs"]
+mod ports;
+
 use std::sync::Arc;
 
 use hydracache_cluster::HydraCluster;
@@ -10,8 +13,7 @@ use crate::nodes::{Node, settings, three};
 
 /// Two addresses at which nobody listens.
 pub(crate) fn free_addresses() -> [String; 2] {
-    let listeners = [(); 2].map(|()| std::net::TcpListener::bind("127.0.0.1:0").unwrap());
-    listeners.map(|listener| listener.local_addr().unwrap().to_string())
+    [(); 2].map(|()| ports::free_address().to_string())
 }
 
 async fn error_of_start(node: &Arc<HydraCluster>) -> String {

@@ -1,8 +1,11 @@
 //! Servers that belong to one test.
 
+#[path = "../../../hydracache-runtime/tests/support/ports.rs"]
+mod ports;
+
 use std::cell::RefCell;
 use std::io::{Read, Write};
-use std::net::{Ipv4Addr, TcpListener, TcpStream};
+use std::net::{Ipv4Addr, TcpStream};
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
@@ -44,7 +47,7 @@ pub(crate) struct Server {
 
 /// A port that nobody uses.
 pub(crate) fn free_port() -> u16 {
-    TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).unwrap().local_addr().unwrap().port()
+    ports::free_address().port()
 }
 
 impl Server {

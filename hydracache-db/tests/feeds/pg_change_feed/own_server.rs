@@ -1,7 +1,9 @@
 //! Servers that belong to one test: a new cluster of PostgreSQL with its default settings, its standby, and
 //! PgBouncer.
 
-use std::net::TcpListener;
+#[path = "../../../../hydracache-runtime/tests/support/ports.rs"]
+mod ports;
+
 use std::os::unix::fs::{MetadataExt as _, chown};
 use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
@@ -56,7 +58,7 @@ fn command(program: &Path, folder: &TempDir) -> Command {
 }
 
 fn free_port() -> u16 {
-    TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port()
+    ports::free_address().port()
 }
 
 impl OwnServer {
