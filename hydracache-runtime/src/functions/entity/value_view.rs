@@ -1,5 +1,6 @@
 //! Looks for an entity in a value whose type hides it.
 
+use std::cell::Cell;
 use std::fmt::{self, Debug, Write};
 use std::sync::{Condvar, Mutex};
 use std::time::Duration;
@@ -69,20 +70,33 @@ impl ValueView {
 
     fn read(self, value: &AnyValue) -> Parts {
         match self {
-            Self::Printed(printed) => Parts::Printed(View::printed(&Beginning(printed(value)))),
+            Self::Printed(printed) => {
+                let beginning = Beginning::of(printed(value));
+                let view = View::printed(&beginning);
+                Parts::Printed { view, is_cut: beginning.is_cut.get() }
+            }
             Self::Serialized(serialized) => Parts::Structs(structs_in(serialized(value), MOST_PARTS)),
         }
     }
 }
 
 /// Prints only the beginning of a value. [`View`] reads a text whose brackets are still open.
-struct Beginning<'a>(&'a dyn Debug);
+struct Beginning<'a> {
+    value: &'a dyn Debug,
+    /// Set once the value has been printed, if it goes on.
+    is_cut: Cell<bool>,
+}
+
+impl<'a> Beginning<'a> {
+    fn of(value: &'a dyn Debug) -> Self {
+        Self { value, is_cut: Cell::new(false) }
+    }
+}
 
 impl Debug for Beginning<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let mut start = Start::default();
-        // The error only says that the value goes on.
-        _ = write!(start, "{:?}", self.0);
+        self.is_cut.set(write!(start, "{:?}", self.value).is_err());
         f.write_str(&start.text)
     }
 }
@@ -107,20 +121,29 @@ impl Write for Start {
 
 /// What one value has shown.
 pub(in crate::functions) enum Parts {
-    /// `None` if the value is too deep or shows no data, or if `Debug` has panicked.
-    Printed(Option<View>),
+    Printed {
+        /// `None` if the value is too deep or shows no data, or if `Debug` has panicked.
+        view: Option<View>,
+        /// Only the beginning of the value was printed.
+        is_cut: bool,
+    },
     /// The name of each struct in the value, with the number of its fields.
     Structs(Vec<(&'static str, usize)>),
 }
 
 impl Parts {
+    /// Whether the time of the search has grown with the size of the value, see [`Start`].
+    pub(in crate::functions) fn were_costly(&self) -> bool {
+        matches!(self, Self::Printed { is_cut: true, .. })
+    }
+
     /// Whether the value has a row of the entity. Another type may have the same name, so the fields must fit
     /// too.
     pub(in crate::functions) fn contain(&self, entity: &EntityDescriptor) -> bool {
         let name = entity.type_name();
         let fields = entity.facts.fields;
         match self {
-            Self::Printed(view) => view.as_ref().is_some_and(|view| view.has_struct(name, fields)),
+            Self::Printed { view, .. } => view.as_ref().is_some_and(|view| view.has_struct(name, fields)),
             Self::Structs(structs) => structs.contains(&(name, fields.len())),
         }
     }
@@ -129,7 +152,6 @@ impl Parts {
 #[cfg(test)]
 mod tests {
     use std::any::type_name;
-    use std::cell::Cell;
     use std::collections::HashMap;
 
     use serde::{Serialize, Serializer};
@@ -169,7 +191,7 @@ mod tests {
     #[test]
     fn a_large_value_shows_its_first_rows_through_debug() {
         let rows = Rows::default();
-        assert!(View::printed(&Beginning(&Some(&rows))).unwrap().has_struct("Row", &["id"]));
+        assert!(View::printed(&Beginning::of(&Some(&rows))).unwrap().has_struct("Row", &["id"]));
         assert!(rows.0.get() <= MOST_PARTS, "{} rows were printed", rows.0.get());
     }
 
@@ -178,6 +200,13 @@ mod tests {
         let rows = Rows::default();
         assert_eq!(structs_in(&rows, MOST_PARTS), [("Row", 1)]);
         assert!(rows.0.get() <= MOST_PARTS, "{} rows were serialized", rows.0.get());
+    }
+
+    #[test]
+    fn only_a_value_whose_text_was_cut_is_costly() {
+        let view = ValueView::Printed(|value| value.downcast_ref::<Vec<u8>>().unwrap());
+        assert!(!view.read(&vec![0_u8; 100]).were_costly());
+        assert!(view.read(&vec![0_u8; MOST_PARTS]).were_costly());
     }
 
     #[test]

@@ -26,7 +26,7 @@ struct Suspect {
 /// What the values of one function are searched for.
 struct Search {
     suspects: Box<[Suspect]>,
-    /// A value has not shown its parts in time, so no further caller waits for one.
+    /// A value was slow to show its parts, so no further caller waits for one.
     is_given_up: AtomicBool,
 }
 
@@ -51,6 +51,9 @@ pub(super) fn check(position: usize, entry: &Arc<Entry>) {
         search.is_given_up.store(true, Ordering::Relaxed);
         return;
     };
+    if parts.were_costly() {
+        search.is_given_up.store(true, Ordering::Relaxed);
+    }
     for suspect in search.suspects.iter().filter(|suspect| parts.contain(suspect.entity)) {
         report_hidden(site, suspect);
     }
