@@ -1,8 +1,5 @@
 //! Three nodes in this process, of which the last can be cut off. Other test programs include it.
 
-#[path = "../../../hydracache-runtime/tests/support/ports.rs"]
-mod ports;
-
 use crate::nodes::{Node, settings};
 use crate::proxy::Proxy;
 
@@ -10,7 +7,7 @@ use crate::proxy::Proxy;
 pub(crate) async fn three([first, second, last]: [&str; 3]) -> ([Node; 3], Proxy) {
     let first = Node::start(settings(first, &[])).await;
     let second = Node::start(settings(second, &[&first])).await;
-    let (proxy, free) = (Proxy::start().unwrap(), ports::free_address());
+    let (proxy, free) = (Proxy::start().unwrap(), crate::ports::free_address());
     proxy.set_target(Some(free));
     let last = Node::start(
         settings(last, &[&first]).listen(free.to_string()).advertise(proxy.address().to_string()),

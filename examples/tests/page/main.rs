@@ -18,6 +18,8 @@ mod nginx;
 #[allow(dead_code, reason = "these tests use some of the items")]
 #[path = "../../../hydracache-cluster/tests/network/nodes.rs"]
 mod nodes;
+#[path = "../../../hydracache-runtime/tests/support/ports.rs"]
+mod ports;
 #[allow(dead_code, reason = "these tests use some of the items")]
 #[path = "../cluster/proxy.rs"]
 mod proxy;

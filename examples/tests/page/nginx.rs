@@ -1,8 +1,5 @@
 //! The page behind the real nginx: under a prefix, behind a login, and while the application restarts.
 
-#[path = "../../../hydracache-runtime/tests/support/ports.rs"]
-mod ports;
-
 use std::fs;
 use std::net::{SocketAddr, TcpStream};
 use std::path::{Path, PathBuf};
@@ -83,7 +80,7 @@ impl Nginx {
         let back = Proxy::start().unwrap();
         back.set_target(Some(application.address));
         let folder = tempfile::tempdir().unwrap();
-        let address = ports::free_address();
+        let address = crate::ports::free_address();
         let settings =
             SETTINGS.replace("FRONT", &address.to_string()).replace("BACK", &back.address().to_string());
         fs::write(folder.path().join("nginx.conf"), settings).unwrap();

@@ -7,6 +7,8 @@
 mod killed;
 mod outbox;
 mod pg_change_feed;
+#[path = "../../../hydracache-runtime/tests/support/ports.rs"]
+mod ports;
 #[path = "../servers/mod.rs"]
 mod servers;
 #[path = "../../../hydracache-runtime/tests/support/speed.rs"]

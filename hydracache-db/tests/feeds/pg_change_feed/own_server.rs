@@ -1,9 +1,6 @@
 //! Servers that belong to one test: a new cluster of PostgreSQL with its default settings, its standby, and
 //! PgBouncer.
 
-#[path = "../../../../hydracache-runtime/tests/support/ports.rs"]
-mod ports;
-
 use std::os::unix::fs::{MetadataExt as _, chown};
 use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
@@ -58,7 +55,7 @@ fn command(program: &Path, folder: &TempDir) -> Command {
 }
 
 fn free_port() -> u16 {
-    ports::free_address().port()
+    crate::ports::free_address().port()
 }
 
 impl OwnServer {
