@@ -180,14 +180,19 @@ mod models {
                 }
             });
             let (engine, options) = (Arc::clone(&cache.engine), CacheOptions::new().tags(["row", "table"]));
-            let intent = engine.open_intent(cache.ops().owned_key("key").unwrap(), None);
+            let intent = engine.open_intent(cache.ops().owned_key("key").expect("the key is valid"), None);
             source.store(1, SeqCst);
             let entry =
                 cache.ops().outcome(&intent, 1_u64, &ValueFormat::write_only(), (&options, None)).ok();
             let own = (&*cache.engine, &CacheInvalidation::Tag("row".to_owned()), Initiator::Caller);
             write_with_values(&[own], vec![WrittenValue { engine, intent, entry, in_tier: None }]).fire();
-            second.join().unwrap();
-            assert!(cache.peek::<u64>("key").unwrap().is_none_or(|row| row == source.load(SeqCst)));
+            second.join().expect("the writer does not panic");
+            assert!(
+                cache
+                    .peek::<u64>("key")
+                    .expect("the type is right")
+                    .is_none_or(|row| row == source.load(SeqCst))
+            );
         }
     }
 

@@ -140,7 +140,9 @@ mod models {
         for step in [&world.epoch, &world.row, &world.epoch, &world.marker, &world.epoch] {
             step.fetch_add(1, SeqCst);
         }
-        for (row, marker) in readers.into_iter().flat_map(|reader| reader.join().unwrap()).flatten() {
+        for (row, marker) in
+            readers.into_iter().flat_map(|reader| reader.join().expect("a reader does not panic")).flatten()
+        {
             assert!(row == 1 || marker != read(&world.marker), "the old row has a valid record");
         }
     }
