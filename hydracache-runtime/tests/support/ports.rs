@@ -4,7 +4,7 @@ use std::net::{Ipv4Addr, SocketAddr, TcpListener, TcpStream};
 
 /// An address at which nobody listens, and which no other test gets for a minute.
 ///
-/// Linux may hand out a port again as soon as its listener is closed, and then one of the two servers does
+/// Linux may assign a port again as soon as its listener is closed, and then one of the two servers does
 /// not start. So this leaves a connection of the port in `TIME_WAIT`. The system then skips the port, but a
 /// server with `SO_REUSEADDR` can still ask for it.
 pub(crate) fn free_address() -> SocketAddr {

@@ -235,7 +235,7 @@ impl Engine {
 
         let has_left = request.timed_out.as_ref().is_some_and(|timed_out| Arc::ptr_eq(timed_out, claim));
         let is_awaited = if has_left {
-            // A caller returns to a load that it has left only after another load has failed beside it.
+            // A caller that has left a slow load waits for it again only if a concurrent load has failed.
             claim.is_awaited_again(now) && now < claim.overdue_at(request.hedge_delay)
         } else {
             now < claim.overdue_at(request.hedge_delay) || !slot.has_room_beside(claim)

@@ -52,7 +52,7 @@ fn folder(value: &super::value::Value) -> Result<std::path::PathBuf, Finding> {
             fix = "write the whole path, or begin it with `~/`"
         ));
     }
-    // Whoever writes `off` or `true` takes the setting for a switch, and wants no folder of that name.
+    // A value such as `off` or `true` is meant as a switch, not as the name of a folder.
     if text.is_empty() || text.eq_ignore_ascii_case("none") || value.boolean().is_ok() {
         return Err(finding!(
             "`{text}` is not a folder",

@@ -96,7 +96,7 @@ impl Registry {
     /// As a direct call of the function.
     pub async fn load<V: DeserializeOwned>(&self, name: &str, arguments: impl Serialize) -> CacheResult<V> {
         let encoded = encode(name, "arguments", &arguments)?;
-        // For an unknown name any version will do, because `load_encoded` then returns the error.
+        // The version of an unknown name does not matter, because `load_encoded` returns an error for it.
         let version = self.loader(name).map_or(0, Loader::version);
         let value = self.load_encoded(name, version, &encoded).await?;
         decode(name, "the value", &value)

@@ -47,7 +47,7 @@ struct Simulation {
     /// The share of keys that is simulated.
     share: f64,
     sizes: [Size; 4],
-    /// A moving mean. It stands in for the weight of a miss, which has no entry yet.
+    /// The moving average of the weights. A miss has no entry yet, so it counts with this weight.
     mean_weight: f64,
     /// The accesses that were simulated.
     accesses: u64,

@@ -176,8 +176,8 @@ impl SecondTier {
                 }
                 Present::SameValue if has_waited_for_turn => false,
                 Present::SameValue => {
-                    // Others still use this value, so the claim is put beside it. The record is read again,
-                    // because the last holder of that claim may have renewed it.
+                    // Others still use this value, so the claim must not replace it. The record is read
+                    // again, because the last holder of that claim may have renewed it.
                     claims.extend(self.claim_beside(name.as_ref()?, &mut wait, lookup.is_alone).await);
                     has_waited_for_turn = true;
                     continue;

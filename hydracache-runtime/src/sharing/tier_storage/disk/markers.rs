@@ -289,7 +289,7 @@ impl Markers {
         place.marker(earlier.unwrap_or(slot))
     }
 
-    /// Finds the slot and the pin of a name. The number of a [`concealed`] name stands in for its hash.
+    /// Finds the slot and the pin of a name. A [`concealed`] name uses its number instead of a hash.
     fn place(&self, name: &str, concealed: Option<u32>) -> Place {
         let hash = concealed.map_or_else(|| xxh3_128(name.as_bytes()), u128::from);
         // The pin of a secret name must tell no more than its concealed name, and both must find it.
