@@ -2,13 +2,14 @@
 //! arguments themselves.
 
 use std::any::Any;
-use std::fmt::{self, Debug, Write};
+use std::fmt::Debug;
 use std::pin::Pin;
 use std::sync::Weak;
 use std::thread::{self, ThreadId};
 
 use xxhash_rust::xxh3::Xxh3;
 
+use super::bounded_debug::Bounds;
 use super::difference::Compare;
 use super::view::Views;
 use crate::base::sync::{Arc, PlainMutex};
@@ -26,21 +27,10 @@ pub struct Fingerprint(u64);
 impl Fingerprint {
     /// Hashes the `Debug` text of the argument, up to about [`MAX_BYTES`].
     pub(crate) fn of(argument: &dyn Debug) -> Self {
-        struct Limited {
-            hash: Xxh3,
-            bytes: usize,
-        }
-        impl Write for Limited {
-            fn write_str(&mut self, text: &str) -> fmt::Result {
-                self.hash.update(text.as_bytes());
-                self.bytes += text.len();
-                if self.bytes < MAX_BYTES { Ok(()) } else { Err(fmt::Error) }
-            }
-        }
-        let mut printed = Limited { hash: Xxh3::new(), bytes: 0 };
-        // An error only ends the text early, as it does at the limit.
-        let _ = write!(printed, "{argument:?}");
-        Self(printed.hash.digest())
+        let mut hash = Xxh3::new();
+        // An error only means that the text ends early.
+        let _ = Bounds::of_bytes(MAX_BYTES).print(argument, &mut |piece| hash.update(piece.as_bytes()));
+        Self(hash.digest())
     }
 }
 

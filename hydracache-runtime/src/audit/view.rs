@@ -35,6 +35,12 @@ impl View {
         Some(Self { tree, is_partial })
     }
 
+    /// The view of a `Debug` text, or of its beginning. `None` if it shows no data.
+    pub(crate) fn of_text(text: &str) -> Option<Self> {
+        let (tree, is_partial) = printed::tree_of_text(text)?;
+        Some(Self { tree, is_partial })
+    }
+
     /// Whether `Debug` has shown a struct with this name and exactly these fields.
     pub(crate) fn has_struct(&self, name: &str, fields: &[&str]) -> bool {
         // The only field of a tuple struct has no step.

@@ -185,7 +185,7 @@ fn nest(outermost: usize, budget: usize, portions: usize) -> Restore {
 
 /// About the address that the stack has reached.
 #[inline]
-fn here() -> usize {
+pub(crate) fn here() -> usize {
     let marker = 0_u8;
     std::ptr::from_ref(&marker).addr()
 }
