@@ -7,7 +7,6 @@ use crate::engine::claims::recursion::Recursions;
 use crate::engine::context::frame::keep_private;
 use crate::entry::Entry;
 use crate::key::version_of;
-use crate::problem::ProblemKind;
 
 /// From this many queries of one function in one loader, the live page warns.
 const MANY_QUERIES: u32 = 10;
@@ -77,25 +76,6 @@ impl Claim {
         *count = count.saturating_add(1);
         if *count >= MANY_QUERIES {
             counters.recorded_profile().record_many_queries(outer.tags.namespace_name(), *count);
-        }
-    }
-
-    /// Reports a key whose loader invalidates what it has read, in several loads in a row. Such a key is
-    /// never cached.
-    #[inline]
-    pub(crate) fn check_own_writes(&self, is_stored: bool) {
-        let Some(reads) = self.reads.get() else { return };
-        let has_invalidated_itself = !is_stored && reads.has_written();
-        // Each load is recorded, because one that was stored ends the series.
-        let does_so_always = self
-            .engine
-            .version_table()
-            .always_invalidates_itself(self.key.hash_value(), has_invalidated_itself);
-        if does_so_always {
-            self.report_problem(
-                ProblemKind::InvalidatesItself,
-                &"that has happened in several loads in a row",
-            );
         }
     }
 

@@ -6,6 +6,7 @@
 //! | file | contains |
 //! |---|---|
 //! | `loading.rs` | the loads of nested calls: what their loaders read, and what the loader around them learns of that |
+//! | `own_writes.rs` | loaders whose own writes keep their values out of the cache |
 //! | `reading.rs` | rule 2: what a call inside a loader tracks |
 //! | `states.rs` | the *states* of a recursion: the values that it has loaded |
 //! | `tracking.rs` | how a loader leaves calls out of its dependencies, and how a loader or a write takes other tasks in |
@@ -16,6 +17,7 @@
 pub(super) mod cycles;
 pub(super) mod deadlock;
 mod loading;
+mod own_writes;
 mod reading;
 mod states;
 mod tracking;
