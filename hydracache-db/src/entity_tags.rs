@@ -3,8 +3,8 @@
 //! A write of one entity invalidates that entity and the lists of its collection, but not the other entities.
 //! So lists carry a tag of their own, besides the tag of the collection, which lists and entities share.
 
-pub(crate) use hydracache_runtime::db_support::list_tag;
-use hydracache_runtime::db_support::{members_tag, tags_of_id};
+pub(crate) use hydracache_runtime::db_support::{list_tag, other_collections};
+use hydracache_runtime::db_support::{lists_of_row, members_tag, tags_of_id};
 use hydracache_runtime::{CacheEntity, KeySegment, Tag};
 
 /// A longer tag may leave no room for the prefix of its [`members_tag`].
@@ -21,7 +21,18 @@ pub(crate) struct Written {
 
 impl Written {
     pub(crate) fn entity<E: CacheEntity>(id: &E::Id) -> Self {
-        Self { tags: tags_of_id::<E>(id).collect(), collection: E::collection_tag() }
+        Self::row(tags_of_id::<E>(id).collect(), E::collection_tag())
+    }
+
+    /// The write of the row with these tags, through a type with this collection.
+    pub(crate) fn row(mut tags: Vec<Tag>, collection: Option<String>) -> Self {
+        // Another type of the entity may have a collection, whose lists can contain the row.
+        if collection.is_none()
+            && let Some(of_row) = tags.first().cloned()
+        {
+            tags.extend(lists_of_row(of_row.as_str()));
+        }
+        Self { tags, collection }
     }
 
     pub(crate) fn entity_named(name: &str, id: impl KeySegment) -> Self {

@@ -3,7 +3,9 @@
 use std::any::Any;
 use std::borrow::Cow;
 
-use hydracache_runtime::db_support::{EntryOverrides, ValueHook, has_shown_rows, shown_tags};
+use hydracache_runtime::db_support::{
+    EntryOverrides, ValueHook, has_shown_rows, other_collections, shown_tags,
+};
 use hydracache_runtime::{CacheEntity, CacheOptions, CacheValue, RefreshOptions, Tag, TagSet};
 
 use crate::cache::DbCache;
@@ -40,6 +42,10 @@ impl QueryOptions {
     pub(crate) fn tagged_by<E: CacheEntity + 'static>(&mut self) {
         self.value_tags = Some(|value| value.downcast_ref::<E>().map(E::cache_tags));
         self.shows_rows_of::<E>();
+        for collection in other_collections(E::ENTITY, E::COLLECTION) {
+            self.tags.push(collection.as_str().into());
+            self.collections.push(collection);
+        }
     }
 
     /// Adds the tags of the rows inside each `E`, if it has such fields. They are outside the namespace, so

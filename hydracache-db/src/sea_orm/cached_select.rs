@@ -10,6 +10,7 @@ use ::sea_orm::{
 use hydracache_runtime::{CacheEntity, KeySegment};
 
 use crate::cache::DbCache;
+use crate::entity_tags::other_collections;
 use crate::query::{QueryCachePolicy, QueryOptions, query_options_methods};
 
 /// A query of SeaORM whose result is cached. [`cached`](super::SeaOrmSelect::cached) creates it.
@@ -131,6 +132,9 @@ impl<Q, S> CachedSelect<Q, S> {
     pub fn tagged_by<C: CacheEntity + 'static>(mut self) -> Self {
         self.policy.query_options.tagged_by::<C>();
         self.entities.push(EntityNames { entity: C::ENTITY, collection: C::collection_tag() });
+        for collection in other_collections(C::ENTITY, C::COLLECTION) {
+            self.entities.push(EntityNames { entity: C::ENTITY, collection: Some(collection) });
+        }
         self
     }
 

@@ -32,10 +32,7 @@ pub(super) fn invalidate(tables: &[WatchedTable], changes: &Changes) {
     }
     for (table, row) in changes {
         let WatchedTable { entity, collection, db, .. } = &tables[*table];
-        db.invalidate_written(&Written {
-            tags: vec![format!("{entity}:{row}").into()],
-            collection: collection.clone(),
-        })
-        .fire();
+        let written = Written::row(vec![format!("{entity}:{row}").into()], collection.clone());
+        db.invalidate_written(&written).fire();
     }
 }

@@ -4,7 +4,7 @@ use syn::ext::IdentExt;
 use syn::parse::ParseStream;
 use syn::{Expr, ExprArray, ExprLit, Ident, Lit, LitStr, Path, Token, Type};
 
-use super::fields::{MarkedField, MarkedFields};
+use super::fields::{MISPLACED_UNTRACKED, MarkedField, MarkedFields};
 use crate::diagnostics::Errors;
 use crate::parsing::options::{Accepted, Given, OptionName};
 use crate::parsing::shared_options::{NO_TAGS, read_crate};
@@ -104,6 +104,8 @@ fn refuse_options_of_fields(input: ParseStream<'_>) -> syn::Result<()> {
     let Ok(option) = input.fork().call(Ident::parse_any) else { return Ok(()) };
     let message = if option == "tenant" {
         "`tenant` marks a field: put `#[hydracache(tenant)]` on the field with the tenant"
+    } else if option == "untracked" {
+        MISPLACED_UNTRACKED
     } else if option == "column" {
         "`column` belongs on a field, as in `#[hydracache(id, column = \"user_id\")]`: for an id that is not a field, write \
          `id_column = \"user_id\"`"

@@ -136,4 +136,39 @@ mod two_tenants {
     }
 }
 
+mod untracked_on_a_number {
+    use hydracache::HydraCacheEntity;
+
+    #[derive(HydraCacheEntity)]
+    #[hydracache(entity = "team", id = u64)]
+    struct Team(#[hydracache(untracked)] u64);
+}
+
+mod untracked_on_a_variant {
+    use hydracache::HydraCacheEntity;
+
+    #[derive(HydraCacheEntity)]
+    #[hydracache(entity = "team", id = u64)]
+    enum Team {
+        #[hydracache(untracked)]
+        Merged(Vec<Team>),
+    }
+}
+
+mod untracked_on_the_type {
+    use hydracache::HydraCacheEntity;
+
+    #[derive(HydraCacheEntity)]
+    #[hydracache(entity = "team", id = u64, untracked)]
+    struct Team(Vec<Team>);
+}
+
+mod untracked_with_a_value {
+    use hydracache::HydraCacheEntity;
+
+    #[derive(HydraCacheEntity)]
+    #[hydracache(entity = "team", id = u64)]
+    struct Team(#[hydracache(untracked = true)] Vec<Team>);
+}
+
 fn main() {}
