@@ -1,19 +1,22 @@
-//! `max_bytes` bounds the heap, whatever the values are made of. The program has one test, because it counts
-//! the allocations of the whole process.
+//! `max_bytes` bounds the heap, whatever the values are made of, and inner rows are not copied needlessly.
 
 #![allow(clippy::unwrap_used, reason = "a test may unwrap")]
 
 use std::alloc::System;
 use std::collections::{BTreeMap, HashMap, HashSet};
+use std::sync::{Arc, Mutex};
 
 use futures_util::FutureExt as _;
 use hydracache::value::CacheValue;
-use hydracache::{CacheOptions, HydraCache};
+use hydracache::{CacheOptions, HydraCache, HydraCacheEntity, Runtime, cached};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 #[global_allocator]
 static HEAP: cap::Cap<System> = cap::Cap::new(System, usize::MAX);
+
+/// Each test holds it, because `HEAP` counts the allocations of the whole process.
+static TURN: Mutex<()> = Mutex::new(());
 
 const MAX_BYTES: usize = 2 << 20;
 
@@ -57,6 +60,7 @@ fn check_with_tags<T: CacheValue>(kind: &str, tags: u32, new: impl Fn() -> T) {
 
 #[test]
 fn the_heap_is_near_max_bytes() {
+    let _turn = TURN.lock().unwrap();
     let words = |count: u32| (0..count).map(|n| format!("w{n}"));
     check("objects", || (0..20).map(|n| json!({"id": n, "name": "widget", "ok": true})).collect::<Value>());
     check("numbers in JSON", || json!({"rows": vec![[1; 20]; 10]}));
@@ -76,4 +80,56 @@ fn the_heap_is_near_max_bytes() {
     check("a hash set", || (0..300_u64).collect::<HashSet<_>>());
     check("a tree map", || (0..100_u64).zip(words(100)).collect::<BTreeMap<_, _>>());
     check("small tree maps", || vec![BTreeMap::from([(1_u64, 1_u64)]); 20]);
+}
+
+#[derive(HydraCacheEntity)]
+#[hydracache(entity = "rate", collection = "rates")]
+struct Rate(#[hydracache(id)] usize);
+
+#[derive(HydraCacheEntity)]
+#[hydracache(entity = "tariff")]
+struct Tariff(#[hydracache(id)] usize, Vec<Rate>);
+
+#[cached]
+fn tariff(id: usize) -> Arc<Tariff> {
+    Arc::new(Tariff(id, (0..2_000).map(|at| Rate(id * 2_000 + at)).collect()))
+}
+
+/// The average growth of the heap for each call after the first.
+fn bytes_per_call<T>(call: impl Fn(usize) -> T) -> usize {
+    const CALLS: usize = 500;
+    Runtime::builder().cache(HydraCache::local()).build().unwrap().sync_scope(|| {
+        call(0);
+        let before = HEAP.allocated();
+        (1..=CALLS).for_each(|id| drop(call(id)));
+        (HEAP.allocated() - before) / CALLS
+    })
+}
+
+#[test]
+fn the_callers_of_large_entities_share_their_tags() {
+    #[cached]
+    fn price(tariffs: usize, at: usize) -> usize {
+        (0..tariffs).map(|id| tariff(id).1[at].0).sum()
+    }
+    let _turn = TURN.lock().unwrap();
+    for tariffs in 1..=3 {
+        let bytes = bytes_per_call(|at| price(tariffs, at));
+        assert!(bytes < 1_500, "a caller of {tariffs} tariffs takes {bytes} bytes");
+    }
+}
+
+#[test]
+fn the_rows_of_an_untracked_field_take_no_memory() {
+    #[derive(Clone, HydraCacheEntity)]
+    #[hydracache(entity = "account")]
+    struct Account(#[hydracache(id)] usize, #[hydracache(untracked)] Arc<Tariff>);
+    #[cached(skip(shared))]
+    fn account(id: usize, shared: &Arc<Tariff>) -> Account {
+        Account(id, Arc::clone(shared))
+    }
+    let _turn = TURN.lock().unwrap();
+    let shared = tariff::uncached(1);
+    let bytes = bytes_per_call(|id| account(id, &shared));
+    assert!(bytes < 1_000, "an account takes {bytes} bytes");
 }

@@ -80,12 +80,12 @@ fn anthology() -> Anthology {
     }
 }
 
-fn cache() -> HydraCache {
+pub(crate) fn cache() -> HydraCache {
     Runtime::current().default_cache().clone()
 }
 
 /// Whether the tag makes `read` load again.
-fn ends(tag: &str, read: impl Fn()) -> bool {
+pub(crate) fn ends(tag: &str, read: impl Fn()) -> bool {
     read();
     let before = cache().stats().loads;
     cache().invalidate_tag(tag).fire();
@@ -193,6 +193,31 @@ struct Packet(bool, f64);
 fn a_packed_struct_is_still_an_entity() {
     let Packet(is_set, _) = Packet(true, 0.0);
     assert!(is_set && Packet::entity_tag(&1) == "packet:1");
+}
+
+#[derive(HydraCacheEntity)]
+#[hydracache(entity = "draft")]
+struct Draft<T: ?Sized>(#[hydracache(id)] u64, Author, T);
+
+#[derive(HydraCacheEntity)]
+#[hydracache(entity = "scan")]
+#[allow(dead_code, reason = "safe code cannot create this type")]
+struct Scan(#[hydracache(id)] u64, Author, [u8]);
+
+#[derive(Clone, HydraCacheEntity)]
+#[hydracache(entity = "submission")]
+struct Submission(#[hydracache(id)] u64, Arc<Draft<[u8]>>);
+
+#[cached]
+fn submission() -> Submission {
+    Submission(1, Arc::new(Draft(2, author(3), [0_u8; 4])))
+}
+
+#[hydracache::test(audit = false)]
+async fn an_unsized_entity_is_tracked_like_any_other() {
+    assert_eq!(Scan::entity_tag(&1), "scan:1");
+    let read = || drop(submission());
+    assert!(ends("draft:2", read) && ends("author:3", read) && !ends("draft:3", read));
 }
 
 #[derive(Serialize)]

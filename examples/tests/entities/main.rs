@@ -5,9 +5,14 @@ mod advice;
 mod any_row;
 #[path = "../../../hydracache/tests/actuator/advice/cures.rs"]
 mod cures;
+mod errors;
 mod inside;
+mod large;
 mod nested;
 mod on_tiers;
+mod search;
+mod several_types;
+mod untracked;
 mod written_values;
 
 use hydracache::prelude::*;

@@ -22,6 +22,7 @@ struct Loan(#[hydracache(id)] u64);
 
 struct Pair {
     processes: [Runtime; 2],
+    clock: ManualClock,
     rows: Mutex<BTreeSet<u64>>,
 }
 
@@ -38,6 +39,22 @@ impl Pair {
         answer
     }
 
+    /// Moves the clock, and waits until the tier has renewed the lease of the first process.
+    async fn pass(&self, time: Duration) {
+        #[cached]
+        async fn leased() {}
+
+        self.call(0, leased()).await;
+        self.clock.advance(time);
+        let renewal = async {
+            let mut polls = tokio::time::interval(Duration::from_millis(5));
+            while leased::peek().is_none() {
+                polls.tick().await;
+            }
+        };
+        tokio::time::timeout(MINUTE, self.processes[0].scope(renewal)).await.expect("the lease is renewed");
+    }
+
     fn loads(&self) -> u64 {
         self.processes.iter().map(|one| one.default_cache().stats().loads).sum()
     }
@@ -48,8 +65,9 @@ async fn on_each_tier(test: impl AsyncFn(&Pair)) {
     let folder = tempfile::tempdir().unwrap();
     for is_redis in [true, false] {
         println!("on Redis: {is_redis}");
+        let clock = ManualClock::new();
         let process = |()| {
-            let cache = HydraCache::local().tier_timeout(MINUTE).clock(ManualClock::new());
+            let cache = HydraCache::local().tier_timeout(MINUTE).clock(clock.clone());
             let cache = if is_redis {
                 cache.tier(RedisTier::connect(&url).prefix(folder.path().to_string_lossy()))
             } else {
@@ -57,7 +75,7 @@ async fn on_each_tier(test: impl AsyncFn(&Pair)) {
             };
             Runtime::builder().cache(cache).build().unwrap()
         };
-        test(&Pair { processes: [(); 2].map(process), rows: Mutex::default() }).await;
+        test(&Pair { processes: [(); 2].map(process), clock, rows: Mutex::default() }).await;
     }
 }
 
@@ -177,6 +195,69 @@ async fn the_values_of_a_write_survive_its_own_tags_only() {
             for process in [1, 0] {
                 assert_eq!(pair.call(process, both()).await, [None, None]);
             }
+        }
+    })
+    .await;
+}
+
+#[cached(skip(pair), tags = ["books"], ttl = "5m", errors = "1m", stale_on_error = "1h")]
+async fn first_book(pair: &Pair) -> Result<Book, &'static str> {
+    pair.rows().pop_first().map(Book).ok_or("not found")
+}
+
+#[cached(skip(pair), tags = ["book:{id}"], ttl = "5m", errors = "1m", stale_on_error = "1h")]
+async fn required(pair: &Pair, id: u64) -> Result<Book, &'static str> {
+    pair.rows().take(&id).map(Book).ok_or("not found")
+}
+
+#[tokio::test]
+async fn an_error_with_a_stale_window_lasts_until_it_expires_or_is_invalidated() {
+    on_each_tier(async |pair| {
+        let finds = async || [first_book(pair).await.is_ok(), required(pair, 7).await.is_ok()];
+        for (seconds, loads) in [(0, 1), (5, 1), (50, 1), (10, 2)] {
+            pair.pass(Duration::from_secs(seconds)).await;
+            assert_eq!(pair.call(0, finds()).await, [false; 2]);
+            let actual =
+                pair.processes[0].sync_scope(|| [first_book::stats().loads, required::stats().loads]);
+            assert_eq!(actual, [loads; 2], "after {seconds} more seconds");
+        }
+        pair.rows.lock().unwrap().insert(7);
+        pair.call(1, async { crate::inside::cache().invalidate_tag("books").await.unwrap() }).await;
+        assert_eq!(pair.call(0, finds()).await, [true; 2]);
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn an_outage_leaves_the_stale_value_in_the_tier() {
+    #[cached(skip(pair))]
+    async fn has_books(pair: &Pair) -> bool {
+        first_book(pair).await.is_ok()
+    }
+    on_each_tier(async |pair| {
+        pair.rows.lock().unwrap().insert(7);
+        pair.call(0, first_book(pair)).await.unwrap();
+        pair.rows.lock().unwrap().clear();
+        pair.clock.advance(6 * MINUTE);
+        assert!(pair.call(0, has_books(pair)).await);
+        assert_eq!(pair.call(1, first_book(pair)).await, Ok(Book(7)));
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn another_process_finds_the_value_of_an_awaited_put() {
+    #[cached]
+    async fn text(id: u64) -> Vec<String> {
+        Vec::new()
+    }
+    on_each_tier(async |pair| {
+        let [writer, reader] = &pair.processes;
+        for id in 0..10 {
+            let words = (0..5_000).map(|word| word.to_string()).collect();
+            writer.scope(async { text::put(id, words).await }).await.unwrap();
+            reader.catch_up().await.unwrap();
+            assert_eq!(reader.scope(text(id)).await.len(), 5_000, "{id}");
         }
     })
     .await;

@@ -146,6 +146,61 @@ pub(crate) async fn wide_write_of_shown_rows(cured: bool) -> Runtime {
     runtime
 }
 
+#[cached]
+fn beds() -> u64 {
+    u64::MAX
+}
+
+pub(crate) async fn page_with_a_setting(cured: bool) -> Runtime {
+    #[cached]
+    fn planted_register() -> (Lodger, u64) {
+        (latest(), beds())
+    }
+    #[cached(tags = ["lodger:*"])]
+    fn register() -> (Lodger, u64) {
+        (latest(), beds())
+    }
+    check(cured, || planted_register().0.id, || register().0.id)
+}
+
+pub(crate) async fn count_with_a_setting(cured: bool) -> Runtime {
+    #[cached(tags = ["lodgers"])]
+    fn planted_taken_beds() -> u64 {
+        read().min(beds())
+    }
+    #[cached(tags = ["lodger:*"])]
+    fn taken_beds() -> u64 {
+        read().min(beds())
+    }
+    check(cured, planted_taken_beds, taken_beds)
+}
+
+pub(crate) async fn loader_saves_inner_row(cured: bool) -> Runtime {
+    #[derive(Debug, Clone, HydraCacheEntity)]
+    #[hydracache(entity = "stay")]
+    struct Stay(#[hydracache(id)] u64, Lodger);
+    #[derive(Debug, Clone, HydraCacheEntity)]
+    #[hydracache(entity = "visit")]
+    struct Visit(#[hydracache(id)] u64, #[hydracache(untracked)] Lodger);
+    #[cached]
+    fn stay() -> Stay {
+        check_in(7);
+        Stay(1, Lodger { id: 7 })
+    }
+    #[cached]
+    fn visit() -> Visit {
+        check_in(7);
+        Visit(1, Lodger { id: 7 })
+    }
+
+    let runtime = installed(local());
+    for _ in 0..10 {
+        assert_eq!(if cured { visit().1 } else { stay().1 }, Lodger { id: 7 });
+    }
+    assert_eq!(runtime.default_cache().stats().loads, if cured { 1 } else { 10 });
+    runtime
+}
+
 /// None of these may be reported.
 fn run_right_programs() {
     #[cached(tags = ["lodgers"])]

@@ -38,6 +38,16 @@ impl Player {
     }
 }
 
+/// A second type of the entity, without a collection. It has the id and the state.
+#[derive(Clone, PartialEq, Serialize, Deserialize, HydraCacheEntity)]
+#[hydracache(entity = "player")]
+struct Card(#[hydracache(id)] u64, u64);
+
+/// A third type, with another collection.
+#[derive(Clone, PartialEq, Serialize, Deserialize, HydraCacheEntity)]
+#[hydracache(entity = "player", collection = "athletes")]
+struct Athlete(#[hydracache(id)] u64, u64);
+
 /// An entity without a collection. Each player has one.
 #[derive(Clone, PartialEq, Serialize, Deserialize, HydraCacheEntity)]
 #[hydracache(entity = "licence")]
@@ -169,6 +179,26 @@ async fn often_bypassed(id: u64) -> Result<Player, NotFound> {
     select(id).await.ok_or(NotFound)
 }
 
+#[cached(tags = ["player:{id}"], errors = "1m", when = id > 0)]
+async fn remembered_by_id(id: u64) -> Result<Player, NotFound> {
+    select(id).await.ok_or(NotFound)
+}
+
+#[cached(tags = ["player:{id}"], ttl = "1h", stale_on_error = "1h")]
+async fn athlete(id: u64) -> Result<Athlete, NotFound> {
+    select(id).await.map(|row| Athlete(id, row.state)).ok_or(NotFound)
+}
+
+#[cached(tags = ["player:{id}"])]
+async fn card(id: u64) -> Option<Card> {
+    select(id).await.map(|row| Card(id, row.state))
+}
+
+#[cached(tags = ["players"])]
+async fn cards(team: u64) -> Vec<Card> {
+    select_team(team).await.into_iter().map(|row| Card(row.id, row.state)).collect()
+}
+
 /// Depends on its row only through another function. `#[cache_put]` stores it too.
 #[cached]
 async fn copy(id: u64) -> Option<(u64, u64)> {
@@ -235,7 +265,11 @@ fn players_of(rows: impl IntoIterator<Item = (u64, u64)>) -> Vec<Player> {
     rows.into_iter().map(|(id, state)| Player { id, state }).collect()
 }
 
-static QUERIES: [Query; 17] = [
+fn pictured(cards: impl IntoIterator<Item = Card>) -> Vec<Player> {
+    players_of(cards.into_iter().map(|card| (card.0, card.1)))
+}
+
+static QUERIES: [Query; 21] = [
     by_id("player", |id| player(id).map(Vec::from_iter).boxed()),
     by_id("tagged_player", |id| tagged_player(id).map(Vec::from_iter).boxed()),
     by_id("players", |id| async move { Vec::from_iter(players(&[id, id + 1]).await.remove(&id)) }.boxed()),
@@ -253,6 +287,10 @@ static QUERIES: [Query; 17] = [
     by_team("underived", |team| underived(team).map(|page| page.0).boxed()),
     by_id("shirt", |id| shirt(id).map(wearers).boxed()),
     by_team("roster", |team| roster(team).map(|roster| wearers(roster.shirts)).boxed()),
+    by_id("remembered_by_id", |id| remembered_by_id(id).map(Vec::from_iter).boxed()),
+    by_id("athlete", |id| athlete(id).map(|found| players_of(found.map(|row| (row.0, row.1)))).boxed()),
+    by_id("card", |id| card(id).map(pictured).boxed()),
+    by_team("cards", |team| cards(team).map(pictured).boxed()),
 ];
 
 #[invalidates(tags = ["player:{new.id}", "licence:{new.id}", "licensee:{new.id}", "squad:{team}", "roster:{team}"])]
@@ -282,6 +320,11 @@ async fn import(table: &Table, new: Player) {
     table.set(new.id, Some(new)).await;
 }
 
+#[invalidates(tags = ["athletes", "licence:{new.id}", "licensee:{new.id}", "roster:{new.team()}"])]
+async fn import_athletes(table: &Table, new: Player) {
+    table.set(new.id, Some(new)).await;
+}
+
 #[invalidates(tags = ["player:*", "licence:{new.id}", "licensee:*", "roster:{new.team()}"])]
 async fn import_any(table: &Table, new: Player) {
     table.set(new.id, Some(new)).await;
@@ -299,6 +342,7 @@ enum Write {
     Save,
     SaveTwice,
     Import,
+    ImportAthletes,
     ImportAny,
     Delete,
     DeleteManually,
@@ -306,11 +350,12 @@ enum Write {
     WithoutTheTeam,
 }
 
-const WRITES: [Write; 7] = [
+const WRITES: [Write; 8] = [
     Write::Upsert,
     Write::Save,
     Write::SaveTwice,
     Write::Import,
+    Write::ImportAthletes,
     Write::ImportAny,
     Write::Delete,
     Write::DeleteManually,
@@ -323,6 +368,7 @@ impl Write {
             Self::Save => save(table, new, new.team()).await,
             Self::SaveTwice => save_twice(table, new, new.team()).await,
             Self::Import => import(table, new).await,
+            Self::ImportAthletes => import_athletes(table, new).await,
             Self::ImportAny => import_any(table, new).await,
             Self::Delete => delete(table, new.id).await,
             Self::DeleteManually => {

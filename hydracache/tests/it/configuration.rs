@@ -197,3 +197,44 @@ fn a_limit_in_bytes_holds_beside_one_in_entries() {
         );
     }
 }
+
+#[test]
+fn a_stale_window_is_replaced_even_if_the_ttl_is_computed() {
+    const MINUTE: Duration = Duration::from_mins(1);
+    #[hydracache::cached(name = "config.constant", skip(source), ttl = MINUTE, stale_on_error = "10m")]
+    fn constant(source: Option<u8>) -> Result<u8, &'static str> {
+        source.ok_or("down")
+    }
+    #[hydracache::cached(name = "config.closure", skip(source), ttl = |_| MINUTE, stale_on_error = "10m")]
+    fn closure(source: Option<u8>) -> Result<u8, &'static str> {
+        source.ok_or("down")
+    }
+    let clock = ManualClock::new();
+    let window = json!({"stale_on_error": "2h"});
+    let config = json!({"functions": {"config.constant": window, "config.closure": window}});
+    let runtime = configured(config).cache(HydraCache::local().clock(clock.clone())).build().unwrap();
+    for (source, expected) in [(Some(1), Ok(1)), (None, Ok(1)), (None, Err("down"))] {
+        assert_eq!(runtime.sync_scope(|| [constant(source), closure(source)]), [expected; 2]);
+        clock.advance(70 * MINUTE);
+    }
+}
+
+#[test]
+fn a_setting_that_belongs_to_the_owner_of_the_entries_is_reported_as_ignored() {
+    #[hydracache::cached(name = "config.many", bulk = ids, by = |id| *id, entries = plain(*ids))]
+    fn many(ids: &[u32]) -> Vec<u32> {
+        ids.to_vec()
+    }
+    let with = |name, setting| configured(of_function(name, setting)).build().unwrap();
+    for setting in
+        [json!({"enabled": false}), json!({"ttl": "5s"}), json!({"lag": "1s"}), json!({"independent": true})]
+    {
+        let problems = with("config.many", setting).problems().concat();
+        assert!(problems.contains("is ignored") && problems.contains("entries of another"), "{problems}");
+    }
+    assert_eq!(with("config.many", json!({"enabled": true})).problems().concat(), "");
+    with("config.plain", json!({"enabled": false})).sync_scope(|| {
+        assert_eq!([many(&[1]), many(&[1])], [[1]; 2]);
+        assert_eq!(Runtime::current().default_cache().stats().hits, 0);
+    });
+}
