@@ -59,6 +59,9 @@ const QUEUE: usize = 256;
 /// rows were deleted meanwhile, or the database has moved to another server, its cache drops all entries. The
 /// same happens after [`max_lag`](Self::max_lag) without a read.
 ///
+/// If row-level security hides the rows, the cache reports the `hidden_outbox` problem. It still publishes,
+/// but receives nothing until a policy lets it read them.
+///
 /// Each cache on the bus has two connections of its own, outside the pool. Delete old rows with
 /// [`trim`](super::trim) from time to time. Keep the tokio runtime in which the bus was started as long as
 /// the cache.
@@ -245,7 +248,7 @@ impl<DB: OutboxDatabase> Subscriber<DB> {
         let (mut connection, mut reader) = (reader_pool(&self.shared.pool), None);
         loop {
             let began = Instant::now();
-            if let Err(error) = self.pass(&connection, &mut reader).await {
+            if let Err(error) = self.pass(&connection, &mut reader, &progress).await {
                 progress.failed(&error);
                 tracing::debug!(%error, "the outbox cannot be read for invalidations; this will be retried");
                 // It may hang, for example on a server that has failed.
@@ -262,7 +265,12 @@ impl<DB: OutboxDatabase> Subscriber<DB> {
     }
 
     /// Passes on all new messages.
-    async fn pass(&mut self, connection: &Pool<DB>, reader: &mut Option<Reader>) -> Result<()> {
+    async fn pass(
+        &mut self,
+        connection: &Pool<DB>,
+        reader: &mut Option<Reader>,
+        progress: &ReadProgress,
+    ) -> Result<()> {
         let reader = match reader {
             Some(reader) => reader,
             None => reader.insert(Reader::new(connection, self.from.as_deref(), LIMIT).await?),
@@ -278,7 +286,15 @@ impl<DB: OutboxDatabase> Subscriber<DB> {
                     self.send(CacheInvalidationReceive::Lagged(1)).await;
                     break;
                 }
-                Found::End => break,
+                // Not an error, because a process that only publishes needs no policy for reading.
+                Found::Hidden(hidden) => {
+                    progress.set_hidden_outbox(Some(hidden.finding()));
+                    break;
+                }
+                Found::End => {
+                    progress.set_hidden_outbox(None);
+                    break;
+                }
             }
         }
         *lock(&self.shared.position) = Some(reader.position());

@@ -3,7 +3,7 @@
 use ::sqlx::{Database, Pool};
 
 use super::Dialect;
-use super::statement::{PageColumns, Statement};
+use super::statement::{CatalogColumns, PageColumns, Statement};
 use crate::boxed::BoxFuture;
 
 /// A database of sqlx with an outbox: SQLite, PostgreSQL, MySQL or MariaDB.
@@ -30,6 +30,13 @@ pub trait OutboxDatabase: Database {
         pool: &Pool<Self>,
         texts: Statement,
     ) -> BoxFuture<'_, ::sqlx::Result<(String, Option<String>)>>;
+
+    /// Only PostgreSQL has this query.
+    #[doc(hidden)]
+    fn fetch_catalog(pool: &Pool<Self>, tables: Statement) -> BoxFuture<'_, ::sqlx::Result<CatalogColumns>> {
+        let _ = (pool, tables);
+        Box::pin(async { Ok(CatalogColumns::default()) })
+    }
 
     /// Runs statements in one transaction. Returns the number of rows that the last one has changed.
     #[doc(hidden)]
@@ -136,7 +143,14 @@ macro_rules! outbox_database {
 }
 
 outbox_database!("sqlx-sqlite", Sqlite, Sqlite);
-outbox_database!("sqlx-postgres", Postgres, Postgres);
+outbox_database!(
+    "sqlx-postgres",
+    Postgres,
+    Postgres,
+    fn fetch_catalog(pool: &Pool<Self>, tables: Statement) -> BoxFuture<'_, ::sqlx::Result<CatalogColumns>> {
+        Box::pin(query!(query_as, tables).fetch_one(pool))
+    }
+);
 outbox_database!(
     "sqlx-mysql",
     MySql,

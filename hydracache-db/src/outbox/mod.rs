@@ -71,6 +71,8 @@ mod reported_tag;
 #[cfg(feature = "sqlx")]
 mod statement;
 #[cfg(feature = "sqlx")]
+mod table_flushes;
+#[cfg(feature = "sqlx")]
 mod targets;
 #[cfg(feature = "sqlx")]
 mod trim;

@@ -73,8 +73,8 @@ pub struct OutboxRecord {
     pub name: String,
     /// The collection whose lists are invalidated too. Only rows of a trigger have one.
     pub collection: Option<String>,
-    /// Identifies the cache whose commit wrote the row, and has applied it there. `None` for rows that a
-    /// trigger wrote.
+    /// Identifies the cache whose commit wrote the row, and has applied it there. A trigger sets it only for
+    /// a whole table, to record the cause.
     pub origin: Option<String>,
 }
 

@@ -6,8 +6,9 @@ use ::sqlx::Pool;
 use hydracache_runtime::{ErrorKind, HydraCache, WriteReceipt};
 
 use super::migrate::explained;
-use super::reader::{Found, Reader, Row};
+use super::reader::{Found, HiddenRows, Reader, Row, missing_head};
 use super::statement::Statement;
+use super::table_flushes::TableFlushes;
 use super::targets::Targets;
 use super::trim::trim_published;
 use super::{Dialect, OutboxDatabase, OutboxKind};
@@ -23,6 +24,9 @@ const MAX_ROWS: usize = 200_000;
 /// The maximum duration of a run. After that, everything is invalidated instead of the rows that are left.
 const LIMIT: Duration = Duration::from_secs(3600);
 
+/// The subject of its problems.
+const RELAY: &str = "relay";
+
 /// Publishes outbox rows on the invalidation buses of caches, in order and at least once, and deletes old
 /// published rows.
 ///
@@ -32,12 +36,16 @@ const LIMIT: Duration = Duration::from_secs(3600);
 /// The database stores how far the relay has got, after every bus has confirmed the rows. If the process dies
 /// before that, the next relay publishes them again. Publishing twice does no harm, and neither do several
 /// relays for one bus. But one outbox can only feed one bus: a published row is published for all relays.
+///
+/// If row-level security hides the rows, the relay reports the `hidden_outbox` problem. It publishes them
+/// once a policy lets it read them.
 #[derive(Debug)]
 #[must_use = "a relay does nothing until it runs"]
 pub struct OutboxRelay<DB: OutboxDatabase> {
     pool: Pool<DB>,
     targets: Targets,
     keep: Duration,
+    flushes: TableFlushes,
 }
 
 /// What one run of a relay has done.
@@ -62,7 +70,7 @@ pub struct Relayed {
 impl<DB: OutboxDatabase> OutboxRelay<DB> {
     /// Creates a relay for the outbox of a database. Add caches before running it.
     pub fn new(pool: Pool<DB>) -> Self {
-        Self { pool, targets: Targets::default(), keep: KEEP }
+        Self { pool, targets: Targets::default(), keep: KEEP, flushes: TableFlushes::default() }
     }
 
     /// Publishes the rows for a namespace and for the cache that contains it.
@@ -96,9 +104,7 @@ impl<DB: OutboxDatabase> OutboxRelay<DB> {
     /// The next run publishes the same rows again.
     pub async fn run_once(&self) -> Result<Relayed> {
         let mut relayed = Relayed::default();
-        let start = "select relayed, server from hydracache_outbox_head where one = 1";
-        let start = DB::fetch_texts(&self.pool, Statement::new(start, []));
-        let (position, server) = explained(&self.pool, "read_outbox", start).await?;
+        let (position, server) = self.stored_position().await?;
         let mut reader = Reader::new(&self.pool, Some(&position), LIMIT).await?;
         if server.is_some() && reader.server().is_some_and(|now| Some(now) != server.as_deref()) {
             relayed.skipped += 1;
@@ -114,7 +120,14 @@ impl<DB: OutboxDatabase> OutboxRelay<DB> {
                         self.publish(&std::mem::take(&mut rows), &mut relayed).await?;
                     }
                 }
-                Found::End => break,
+                Found::End => {
+                    HiddenRows::withdraw(RELAY, self.targets.caches());
+                    break;
+                }
+                Found::Hidden(hidden) => {
+                    hidden.report(RELAY, self.targets.caches());
+                    break;
+                }
                 Found::Skipped(_) => {
                     relayed.skipped += 1;
                     confirmed(self.targets.publish_flush()).await?;
@@ -129,9 +142,20 @@ impl<DB: OutboxDatabase> OutboxRelay<DB> {
         Ok(Relayed { left: relayed.unknown, ..relayed })
     }
 
+    /// How far the last run has got, and on which server.
+    async fn stored_position(&self) -> Result<(String, Option<String>)> {
+        let sql = "select relayed, server from hydracache_outbox_head where one = 1";
+        match DB::fetch_texts(&self.pool, Statement::new(sql, [])).await {
+            Err(::sqlx::Error::RowNotFound) => Err(missing_head()),
+            fetched => explained(&self.pool, "read_outbox", std::future::ready(fetched)).await,
+        }
+    }
+
     /// Publishes rows in their order and waits until each bus has confirmed them.
     async fn publish(&self, rows: &[Row], relayed: &mut Relayed) -> Result<()> {
-        let (mut receipts, mut all) = (Vec::new(), Vec::new());
+        self.flushes.count(rows, self.targets.caches());
+        let mut receipts = Vec::new();
+        let mut all = Vec::new();
         for row in rows {
             let sent = match &row.record {
                 Ok(record) if record.kind == OutboxKind::Message => continue,

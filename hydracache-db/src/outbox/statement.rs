@@ -56,7 +56,10 @@ pub(super) fn list(numbers: impl IntoIterator<Item = i64>) -> String {
     numbers.join(",")
 }
 
-/// The columns of a page. The first six are the state of the outbox, the others are null if there is no
+/// The columns of `follower/catalog.sql`.
+pub(super) type CatalogColumns = (String, String, Option<String>, Option<String>);
+
+/// The columns of a page. The first seven are the state of the outbox, the others are null if there is no
 /// row.
 pub(super) type PageColumns = (
     String,
@@ -64,6 +67,7 @@ pub(super) type PageColumns = (
     String,
     Option<String>,
     i64,
+    Option<String>,
     Option<String>,
     Option<i64>,
     Option<String>,

@@ -185,7 +185,8 @@ impl Targets {
         reach: impl Fn(&HydraCache) -> Option<Reach>,
         for_tiers: &mut TierWrites,
     ) -> Applied {
-        let origin = record.origin.as_deref();
+        // In the row of a whole table, this column holds the cause.
+        let origin = if record.kind == OutboxKind::Table { None } else { record.origin.as_deref() };
         let (publisher, mut applied) = (origin.unwrap_or("trigger"), Applied::ToNothing);
         for (cache, invalidation) in self.invalidations(record) {
             let Some(reach) = reach(&cache) else { continue };

@@ -30,7 +30,7 @@ impl Problems {
 
     /// Remembers each different finding, also several for one subject. Returns a new one for the log.
     #[cold]
-    pub(crate) fn add_finding(&self, kind: ProblemKind, subject: &str, finding: &Finding) -> Option<Problem> {
+    pub fn add_finding(&self, kind: ProblemKind, subject: &str, finding: &Finding) -> Option<Problem> {
         let new = Problem::new(kind, subject, finding.clone());
         self.insert(kind, &|known| *known == new, &|| new.clone())
     }

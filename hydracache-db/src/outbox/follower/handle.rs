@@ -31,7 +31,7 @@ pub struct FollowerStatus {
     /// earlier state, as after a failover or a restore.
     pub server_changes: u64,
     /// How often everything was invalidated because a table with triggers was replaced or rewritten, or its
-    /// partitions or triggers have changed.
+    /// partitions or triggers have changed, or one of its columns was replaced.
     pub schema_changes: u64,
     /// The most recent error.
     pub last_error: Option<DbError>,

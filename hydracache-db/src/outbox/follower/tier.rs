@@ -38,7 +38,7 @@ pub(super) struct SharedTier {
     /// The tier has all rows up to the position of the follower.
     has_joined: bool,
     pause: Option<TierPause>,
-    /// The database has lost commits, so the checkpoint proves nothing.
+    /// The database has lost commits or replaced a column, so the checkpoint proves nothing.
     must_flush: bool,
     moved_at: Instant,
 }
@@ -81,9 +81,9 @@ impl SharedTier {
     }
 
     /// Call it before rows are left out or applied to the memory alone, which the tier may lack.
-    pub(super) fn distrust(&mut self, has_lost_commits: bool) {
+    pub(super) fn distrust(&mut self, must_flush: bool) {
         self.leave();
-        self.must_flush |= has_lost_commits;
+        self.must_flush |= must_flush;
         self.pause.get_or_insert_with(|| self.checkpoint.pause());
     }
 
@@ -135,6 +135,7 @@ impl SharedTier {
                     for_tiers.end_page();
                 }
                 Found::End => return Ok(reader.bookmark::<DB>()),
+                Found::Hidden(hidden) => return Err(hidden.error()),
                 Found::Skipped(_) => {
                     targets.invalidate_all(reach);
                     return Ok(reader.bookmark::<DB>());

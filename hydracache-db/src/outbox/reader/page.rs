@@ -16,6 +16,8 @@ pub(super) struct Cursor<'a> {
     pub(super) after: (i64, i64),
     /// See [`Floor`](super::floor::Floor).
     pub(super) floor: i64,
+    /// See [`State::restricted_role`].
+    pub(super) reads_policies: bool,
 }
 
 /// The state of the outbox when a page was read.
@@ -33,6 +35,9 @@ pub(super) struct State {
     pub(super) is_unsettled: bool,
     /// When the row [`Cursor::last`] was written. `None` if the row does not exist.
     pub(super) last_written: Option<String>,
+    /// The role of the reader, if row-level security applies to it. With [`Cursor::reads_policies`], only if
+    /// no policy lets it read the rows.
+    pub(super) restricted_role: Option<String>,
 }
 
 /// One outbox row.
@@ -66,6 +71,7 @@ pub(super) fn page(columns: Vec<PageColumns>) -> Option<(State, Vec<Row>)> {
             server,
             unsettled,
             last_written,
+            restricted_role,
             id,
             kind,
             cache,
@@ -82,6 +88,7 @@ pub(super) fn page(columns: Vec<PageColumns>) -> Option<(State, Vec<Row>)> {
             server,
             is_unsettled: unsettled != 0,
             last_written,
+            restricted_role,
         });
         if let (Some(id), Some(position)) = (id, at) {
             let kind = kind.unwrap_or_default();

@@ -29,7 +29,7 @@ fn sqlite(cursor: &Cursor<'_>) -> Statement {
     let sql = "with state as (select coalesce(?2, (select seq from sqlite_sequence where name = 'hydracache_outbox'), 0) \
          as position, trimmed, epoch from hydracache_outbox_head where one = 1) \
          select cast(position as text), trimmed, epoch, null, 0, \
-         (select created_at from hydracache_outbox where id = ?3), \
+         (select created_at from hydracache_outbox where id = ?3), null, \
          o.id, kind, cache, name, collection, origin, o.id, created_at \
          from state left join hydracache_outbox o on o.id > max(cast(?1 as integer), ?4) and \
          o.id <= cast(position as integer) order by o.id limit ?5";
@@ -53,12 +53,13 @@ fn postgres(cursor: &Cursor<'_>, server: bool) -> Statement {
     } else {
         "null::text"
     };
+    let restricted_role = restricted_role(cursor.reads_policies);
     let sql = format!(
         "with state as (select coalesce($2, pg_current_snapshot()::text) as position, epoch, \
          case when trimmed < pg_snapshot_xmax(pg_current_snapshot())::text::bigint then trimmed else 0 end as trimmed \
          from hydracache_outbox_head where one = 1) \
          select position, trimmed, epoch::text, {server}, pg_is_in_recovery()::int::bigint, \
-         (select created_at::text from hydracache_outbox where xid = $3::bigint::text::xid8 and id = $4), \
+         (select created_at::text from hydracache_outbox where xid = $3::bigint::text::xid8 and id = $4), {restricted_role}, \
          unread.id, kind, cache, name, collection, origin, unread.xid::text::bigint, created_at::text \
          from state left join lateral (select found.* from (\
          select xid as first, xid as last from pg_snapshot_xip($1::pg_snapshot) xid \
@@ -75,20 +76,41 @@ fn postgres(cursor: &Cursor<'_>, server: bool) -> Statement {
     Statement::new(sql, values.collect::<Vec<_>>())
 }
 
+/// The statement that reads the rows also finds out whether they are hidden, so a reader never moves past
+/// rows that it could not see. A policy with a condition is assumed to show them, and so are policies that
+/// the role may not look up.
+fn restricted_role(reads_policies: bool) -> String {
+    let condition = if reads_policies {
+        "not exists (
+            select from pg_policy, unnest(polroles) grantee
+            where polrelid = 'hydracache_outbox'::regclass
+                and polpermissive
+                and polcmd in ('r', '*')
+                and pg_get_expr(polqual, polrelid) <> 'false'
+                and (grantee = 0 or pg_has_role(grantee, 'usage')))"
+    } else {
+        "has_table_privilege('pg_policy', 'select')"
+    };
+    format!(
+        "case when row_security_active('hydracache_outbox'::regclass::oid) and {condition} \
+         then quote_ident(current_user) end"
+    )
+}
+
 /// The limit is inside the join. Outside of it, the server would read and sort all unread rows for each page.
 fn mysql(cursor: &Cursor<'_>, server: bool) -> Statement {
     let server = if server { "concat_ws(':', @@hostname, @@port, @@server_id)" } else { "null" };
     let sql = format!(
         "select coalesce(?, cast(head.position as char)), trimmed, epoch, {server}, \
          (trimmed > head.position or exists (select 1 from hydracache_outbox where id > ? or id < ?)), \
-         (select cast(created_at as char) from hydracache_outbox_log where position = ?), \
+         (select cast(created_at as char) from hydracache_outbox_log where position = ?), null, \
          log.position, kind, cache, name, collection, origin, log.position, cast(created_at as char) \
          from hydracache_outbox_head head left join (\
          select position, kind, cache, name, collection, origin, created_at from hydracache_outbox_log \
          where position > greatest(cast(? as signed), ?) order by position limit ?) log \
          on log.position <= coalesce(cast(? as signed), head.position) where one = 1 order by log.position"
     );
-    let Cursor { from, to, last, after, floor } = *cursor;
+    let Cursor { from, to, last, after, floor, .. } = *cursor;
     let values = [
         to.into(),
         floor.into(),

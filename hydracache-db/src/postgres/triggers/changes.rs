@@ -5,19 +5,26 @@ use super::text::{identifier, literal};
 
 impl Triggers {
     /// Stores the values of the changed rows in the variable `into`, up to one above the limit. `truncate`
-    /// leaves it null. `value_in` writes the value of a row in `old_rows` or `new_rows`.
+    /// leaves it null. `value_in` writes the value of a row in `old_rows` or `new_rows`, which is made of
+    /// `columns`.
     ///
     /// Most statements change one row, which needs no search for duplicates.
-    pub(super) fn collect(&self, into: &str, value_in: impl Fn(&str) -> String) -> String {
+    pub(super) fn collect<'a>(
+        &self,
+        into: &str,
+        columns: impl IntoIterator<Item = &'a str>,
+        value_in: impl Fn(&str) -> String,
+    ) -> String {
         let limit = u64::from(self.limit) + 1;
         // The collation of the column may equate ids that have different keys.
         let value_in = |rows: &str| format!("{} collate \"C\"", value_in(rows));
-        let [old, new] =
-            ["old_rows", "new_rows"].map(|rows| format!("select {} from {rows}", value_in(rows)));
+        let have_columns = require_columns(columns);
+        let [old, new] = ["old_rows", "new_rows"]
+            .map(|rows| format!("select {} from {rows} where {have_columns}", value_in(rows)));
         let updated = if self.ignored.is_empty() {
             format!("{old} union all {new}")
         } else {
-            self.updated_elsewhere(value_in)
+            self.updated_elsewhere(value_in, &have_columns)
         };
         let branch = |(operation, rows): (&str, &str)| {
             format!(
@@ -38,11 +45,11 @@ impl Triggers {
     /// differ, but no change would be lost. A full join is never a nested loop, which matters because the
     /// plan for one row is kept for a million. `*=` compares bytes, so it needs no operator of a column's
     /// type.
-    fn updated_elsewhere(&self, value_in: impl Fn(&str) -> String) -> String {
+    fn updated_elsewhere(&self, value_in: impl Fn(&str) -> String, have_columns: &str) -> String {
         let [old, new] = ["old_rows", "new_rows"].map(|rows| {
             let rest = self.without_ignored(rows);
             format!(
-                "select row_number() over () as nth, {} as value, {rest} as rest from {rows}",
+                "select row_number() over () as nth, {} as value, {rest} as rest from {rows} where {have_columns}",
                 value_in(rows)
             )
         });
@@ -69,4 +76,14 @@ impl Triggers {
             nulls.join(", ")
         )
     }
+}
+
+/// A condition that the planner removes, but that fails to parse if one of the columns is gone.
+///
+/// A qualified name need not fail: without a column `count`, `new_rows.count` means `count(new_rows)`, and
+/// the number of rows would end up in the tag.
+fn require_columns<'a>(columns: impl IntoIterator<Item = &'a str>) -> String {
+    let mut alternatives = vec!["true".to_owned()];
+    alternatives.extend(columns.into_iter().map(|column| format!("{} is null", identifier(column))));
+    alternatives.join(" or ")
 }

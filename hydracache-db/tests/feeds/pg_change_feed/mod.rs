@@ -2,7 +2,9 @@
 #![cfg(all(unix, feature = "sqlx-postgres"))]
 
 mod audit;
+mod changed_columns;
 mod delivery;
+mod flushes;
 mod history;
 mod ignored_columns;
 mod installation;
@@ -11,7 +13,9 @@ mod missed_functions;
 mod other_programs;
 mod own_server;
 mod poolers;
+mod release_0_1_18;
 mod restore;
+mod row_security;
 mod schema_changes;
 mod socket;
 use crate::servers;
@@ -22,7 +26,7 @@ mod triggers;
 
 use hydracache_db::outbox::{self, FollowerHandle};
 use hydracache_db::{CacheEntity, DbCache, postgres};
-use hydracache_runtime::HydraCache;
+use hydracache_runtime::{HydraCache, Runtime, RuntimeCache};
 use sqlx::{AssertSqlSafe, PgPool, Row};
 
 #[derive(Debug, Clone, PartialEq, serde::Serialize, serde::Deserialize)]
@@ -106,6 +110,20 @@ impl Service {
 
 async fn run(pool: &PgPool, sql: &str) {
     sqlx::raw_sql(AssertSqlSafe(sql)).execute(pool).await.unwrap();
+}
+
+fn runtime_of(cache: impl Into<RuntimeCache>) -> Runtime {
+    Runtime::builder().cache(cache).build().unwrap()
+}
+
+/// The first problem that contains `text`.
+fn problem(runtime: &Runtime, text: &str) -> Option<String> {
+    runtime.problems().into_iter().find(|problem| problem.contains(text))
+}
+
+/// The last code in backticks.
+fn advised_sql(message: &str) -> &str {
+    message.rsplit('`').nth(1).unwrap()
 }
 
 /// Repeats a check until it holds.

@@ -128,3 +128,23 @@ async fn a_renamed_column_fails_no_write_and_leaves_nothing_stale() {
         .await;
     assert_eq!(service.name(1).await.as_deref(), Some("Augusta"));
 }
+
+#[tokio::test]
+async fn deadlocks_and_serialization_failures_still_reach_the_writer() {
+    let Some(service) = Service::start().await else { return };
+    let mut first = service.pool.acquire().await.unwrap();
+    let mut second = service.pool.acquire().await.unwrap();
+    let [ada, grace] = [1, 2].map(|id| format!("update users set name = name || '!' where id = {id}"));
+    outcome(&mut first, &format!("begin; set local deadlock_timeout = 20; {ada}")).await;
+    outcome(&mut second, &format!("begin; set local deadlock_timeout = 20; {grace}")).await;
+    let mut both: [String; 2] = tokio::join!(outcome(&mut first, &grace), outcome(&mut second, &ada)).into();
+    both.sort();
+    assert_eq!(both, ["1", "error 40P01"]);
+
+    for connection in [&mut first, &mut second] {
+        outcome(connection, "rollback").await;
+        outcome(connection, "begin isolation level serializable; select max(name) from users").await;
+    }
+    assert_eq!(outcome(&mut first, &format!("{ada}; commit")).await, "1");
+    assert_eq!(outcome(&mut second, &format!("{grace}; commit")).await, "error 40001");
+}

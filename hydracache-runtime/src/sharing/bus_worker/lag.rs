@@ -9,6 +9,7 @@ use crate::base::time::sleep::system_sleep;
 use crate::engine::{Engine, Initiator};
 use crate::event::Count;
 use crate::lease::ReaderLease;
+use crate::problem::{Finding, ProblemKind, report};
 use crate::sharing::bus::ReadProgress;
 
 /// The progress of the current subscription, if its transport reports one.
@@ -18,6 +19,7 @@ pub(super) type Progress = Arc<PlainMutex<Option<ReadProgress>>>;
 /// the source still has a cache in front of it.
 pub(super) async fn limit(engine: Weak<Engine>, progress: Progress, lease: ReaderLease) {
     let mut has_warned = false;
+    let mut reported = None;
     loop {
         let Some(current) = progress.lock().clone() else { return };
         let confirmed = current.confirmed();
@@ -35,8 +37,22 @@ pub(super) async fn limit(engine: Weak<Engine>, progress: Progress, lease: Reade
             }
             lease.renew(confirmed, current.max_lag());
         }
+        let hidden = current.hidden_outbox();
+        if hidden != reported {
+            replace_hidden_outbox(&engine, hidden.as_ref());
+            reported = hidden;
+        }
         system_sleep(lease.left().min(current.interval() / 2)).await;
     }
+}
+
+fn replace_hidden_outbox(engine: &Weak<Engine>, finding: Option<&Finding>) {
+    with_engine(engine, |engine| {
+        engine.problems().remove(ProblemKind::HiddenOutbox, "bus");
+        if let Some(finding) = finding {
+            report!(engine.problems(), ProblemKind::HiddenOutbox, "bus", finding = finding);
+        }
+    });
 }
 
 fn flush(engine: &Weak<Engine>, progress: &ReadProgress, has_warned: bool) {

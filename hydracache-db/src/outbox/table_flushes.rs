@@ -1,0 +1,144 @@
+//! Reports a table whose writes flush the caches again and again.
+
+use std::collections::{HashMap, HashSet};
+use std::sync::{Mutex, PoisonError};
+use std::time::{Duration, Instant};
+
+use hydracache_runtime::HydraCache;
+use hydracache_runtime::bus_support::Finding;
+use hydracache_runtime::db_support::{ProblemKind, problems_of, report};
+
+use super::reader::Row;
+use super::{OutboxKind, OutboxRecord};
+
+/// The number of flushes in one [`WINDOW`] that is a problem. A migration or a nightly import stays below it.
+const TOO_MANY: u32 = 10;
+const WINDOW: Duration = Duration::from_secs(3600);
+
+/// The recent flushes of one follower or relay.
+#[derive(Debug, Default)]
+pub(super) struct TableFlushes(Mutex<HashMap<Flush, Window>>);
+
+#[derive(Debug)]
+struct Window {
+    start: Instant,
+    flushes: u32,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
+struct Flush {
+    table: String,
+    cause: Cause,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
+enum Cause {
+    Truncate,
+    RowLimit,
+    ColumnType {
+        function: String,
+    },
+    Error {
+        function: String,
+        sqlstate: String,
+    },
+    /// Triggers of 0.1.18 and earlier record neither the cause nor the table of an entity.
+    Unknown,
+}
+
+impl TableFlushes {
+    /// Rows that are applied together count once: a statement writes one for each function of its table.
+    pub(super) fn count(&self, rows: &[Row], caches: &[HydraCache]) {
+        let records = rows.iter().flat_map(|row| &row.record);
+        let flushes: HashSet<_> =
+            records.filter(|record| record.kind == OutboxKind::Table).map(Flush::of).collect();
+        for flush in flushes {
+            if self.add(&flush, Instant::now()) == TOO_MANY {
+                for problems in caches.iter().map(problems_of) {
+                    report!(problems, ProblemKind::FeedFlushes, &flush.table, finding = &flush.finding());
+                }
+            }
+        }
+    }
+
+    /// Returns the number of such flushes in the current window.
+    fn add(&self, flush: &Flush, now: Instant) -> u32 {
+        let mut windows = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        windows.retain(|_, window| now.duration_since(window.start) < WINDOW);
+        let window = windows.entry(flush.clone()).or_insert(Window { start: now, flushes: 0 });
+        window.flushes += 1;
+        window.flushes
+    }
+}
+
+impl Flush {
+    /// The trigger function writes the cause, its own name and the table to `origin`.
+    fn of(record: &OutboxRecord) -> Self {
+        let parts: Vec<_> = record.origin.as_deref().unwrap_or_default().splitn(3, ' ').collect();
+        let [cause, function, table] = parts[..] else {
+            return Self { table: record.name.clone(), cause: Cause::Unknown };
+        };
+        let function = function.to_owned();
+        let cause = match cause {
+            "truncate" => Cause::Truncate,
+            "row_limit" => Cause::RowLimit,
+            "column_type" => Cause::ColumnType { function },
+            sqlstate => Cause::Error { function, sqlstate: sqlstate.to_owned() },
+        };
+        Self { table: table.to_owned(), cause }
+    }
+
+    fn finding(&self) -> Finding {
+        let Self { table, cause } = self;
+        Finding::new(
+            format_args!(
+                "the triggers of `{table}` have caused {TOO_MANY} flushes within an hour, {}",
+                cause.text()
+            ),
+            format_args!("{}", cause.fix()),
+        )
+    }
+}
+
+impl Cause {
+    fn text(&self) -> String {
+        match self {
+            Self::Truncate => "because of `truncate`".to_owned(),
+            Self::RowLimit => "because statements exceeded the `row_limit`".to_owned(),
+            Self::ColumnType { .. } => "because a column in a tag now has an unsupported type".to_owned(),
+            Self::Error { sqlstate, .. } => format!("because they fail with SQLSTATE {sqlstate}"),
+            Self::Unknown => "because of `truncate`, the `row_limit` or a changed column".to_owned(),
+        }
+    }
+
+    fn fix(&self) -> String {
+        match self {
+            Self::Truncate => "use `delete` on a small table, or move unrelated functions to another cache".to_owned(),
+            Self::RowLimit => {
+                "change fewer rows per statement, raise `row_limit`, or move unrelated functions to another cache".to_owned()
+            }
+            Self::ColumnType { function } | Self::Error { function, .. } => format!(
+                "if a column was renamed, dropped or changed, run `drop function {function} cascade`, and install \
+                 the triggers with the current columns"
+            ),
+            Self::Unknown => "install the triggers again, so that they record the cause".to_owned(),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn flushes_are_counted_by_table_and_forgotten_after_an_hour() {
+        let flushes = TableFlushes::default();
+        let [users, posts] =
+            ["users", "posts"].map(|table| Flush { table: table.to_owned(), cause: Cause::Truncate });
+        let start = Instant::now();
+        assert_eq!(flushes.add(&users, start), 1);
+        assert_eq!(flushes.add(&posts, start), 1);
+        assert_eq!(flushes.add(&users, start + WINDOW / 2), 2);
+        assert_eq!(flushes.add(&users, start + WINDOW), 1);
+    }
+}
