@@ -26,6 +26,11 @@ fn quickstart() {
 }
 
 #[test]
+fn memoize() {
+    assert_last_line(env!("CARGO_BIN_EXE_memoize"), "memoize: 2 hits, 3 loads");
+}
+
+#[test]
 fn methods() {
     assert_last_line(
         env!("CARGO_BIN_EXE_methods"),

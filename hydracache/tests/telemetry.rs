@@ -232,3 +232,36 @@ async fn no_counter_ever_falls() {
     let stats = runtime.default_cache().stats();
     assert!(stats.hits > 0 && stats.load_failures > 0 && stats.load_panics > 0, "{stats:?}");
 }
+
+#[test]
+fn memoized_functions_have_their_own_instruments() {
+    #[hydracache::memoize(max_capacity = 1)]
+    fn square(n: u64) -> u64 {
+        n * n
+    }
+    let exporter = InMemoryMetricExporter::default();
+    let reader = PeriodicReader::builder(exporter.clone()).build();
+    let provider = SdkMeterProvider::builder().with_reader(reader).build();
+    let _export = telemetry::observe_with(runtime(), &provider.meter("test"));
+    assert_eq!([1, 2, 3, 3, 3, 3, 3].map(square), [1, 4, 9, 9, 9, 9, 9]);
+    provider.force_flush().unwrap();
+
+    let mut found = BTreeMap::new();
+    let exports = exporter.get_finished_metrics().unwrap();
+    for metric in exports.last().unwrap().scope_metrics().flat_map(|scope| scope.metrics()) {
+        match (metric.name(), metric.data()) {
+            ("cache.memoized.event.count", AggregatedMetrics::U64(MetricData::Sum(events))) => {
+                for point in events.data_points() {
+                    let activity = point.attributes().find(|pair| pair.key.as_str() == "cache.activity");
+                    found.insert(activity.unwrap().value.to_string(), point.value());
+                }
+            }
+            ("cache.memoized.size", AggregatedMetrics::U64(MetricData::Gauge(sizes))) => {
+                found.extend(sizes.data_points().map(|point| ("size".to_owned(), point.value())));
+            }
+            _ => assert!(!format!("{metric:?}").contains("square"), "{metric:?}"),
+        }
+    }
+    let expected = [("cache.hit", 4), ("cache.load", 3), ("cache.evicted", 2), ("size", 1)];
+    assert_eq!(found, expected.map(|(name, value)| (name.to_owned(), value)).into());
+}

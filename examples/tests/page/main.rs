@@ -14,6 +14,7 @@ mod behind_proxy;
 mod browser;
 mod cluster;
 mod gauges;
+mod memoized;
 mod nginx;
 #[allow(dead_code, reason = "these tests use some of the items")]
 #[path = "../../../hydracache-cluster/tests/network/nodes.rs"]

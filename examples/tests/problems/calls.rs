@@ -7,7 +7,7 @@ use std::time::Duration;
 use futures_util::FutureExt as _;
 use futures_util::future::join_all;
 use hydracache::testing::{InMemoryTier, ManualClock};
-use hydracache::{LocalBuilder, Runtime, cached, invalidates};
+use hydracache::{LocalBuilder, Runtime, cached, invalidates, memoize};
 use serde::{Deserialize, Serialize};
 use tokio::task::yield_now;
 
@@ -200,6 +200,32 @@ pub(crate) async fn several_rows(cured: bool) -> Runtime {
     }
     let count = || if cured { comments_by_post(&[1])[&1].len() } else { comments(&[1]).len() };
     rounds(local(), async |_| assert_eq!(count(), 2)).await
+}
+
+#[cached]
+fn tax_percent() -> u32 {
+    25
+}
+
+pub(crate) async fn memoized_instead_of_cached(cured: bool) -> Runtime {
+    #[memoize]
+    fn memoized_tax(net: u32) -> u32 {
+        net * tax_percent() / 100
+    }
+    #[cached]
+    fn cached_tax(net: u32) -> u32 {
+        net * tax_percent() / 100
+    }
+    let tax = if cured { cached_tax } else { memoized_tax };
+    rounds(local(), async |_| assert_eq!(tax(8), 2)).await
+}
+
+pub(crate) async fn memoized_without_its_input(cured: bool) -> Runtime {
+    #[memoize]
+    fn tax(net: u32, percent: Option<u32>) -> u32 {
+        net * percent.unwrap_or_else(tax_percent) / 100
+    }
+    rounds(local(), async |_| assert_eq!(tax(8, cured.then(tax_percent)), 2)).await
 }
 
 /// After many quick loads, nine keys with two callers each become slow. Each second caller wants a hedged

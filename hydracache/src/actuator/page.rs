@@ -46,6 +46,7 @@ const FILES: &[File] = files![
     "views/cluster.js",
     "views/explain.js",
     "views/function.js",
+    "views/memoized.js",
     "views/memory.js",
     "views/audit.js",
     "views/overview.js",

@@ -47,6 +47,14 @@ impl Problem {
         )
     }
 
+    pub(super) fn memoized(name: &str) -> Self {
+        let detail = format!(
+            "`{name}` is memoized, and this route is for cached functions; `/functions` has its counters, and \
+             `/memoized/{name}/clear` drops its entries"
+        );
+        Self::new(StatusCode::NOT_FOUND, "unknown_name", detail)
+    }
+
     pub(super) fn absent(what: &str) -> Self {
         Self::new(StatusCode::NOT_FOUND, "absent", format!("this process has no {what}"))
     }

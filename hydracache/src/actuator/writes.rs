@@ -18,7 +18,7 @@ use super::Shared;
 use super::access::{Denied, present_token};
 use super::parameters::{Name, of_write};
 use super::problem::Problem;
-use super::reads::no_cache;
+use super::reads::{no_cache, no_function};
 
 /// Other web sites cannot send this header, so the cookies of a visitor are not enough for a write.
 const HEADER: &str = "x-hydracache";
@@ -38,6 +38,7 @@ pub(super) fn routes() -> Router<Arc<Shared>> {
         .route("/caches/{name}/flush", post(flush))
         .route("/functions/{name}/refresh", post(refresh))
         .route("/functions/{name}/bypass", post(bypass))
+        .route("/memoized/{name}/clear", post(clear_memoized))
 }
 
 /// A write by somebody who may do it: the name in the path, the parameters, and who asks.
@@ -148,11 +149,8 @@ async fn change(
 
 async fn refresh(State(shared): Shares, write: Write<DryRun>) -> Result<Response, Problem> {
     let Write { name, parameters: DryRun { dry_run }, who } = write;
-    let changed = shared.ask(move |insight| {
-        insight
-            .refresh(&name, &who, dry_run)
-            .ok_or_else(|| Problem::unknown_name("function", &name, "/functions"))
-    });
+    let changed = shared
+        .ask(move |insight| insight.refresh(&name, &who, dry_run).ok_or_else(|| no_function(insight, &name)));
     changed.await?.map(answer)
 }
 
@@ -171,9 +169,17 @@ async fn bypass(State(shared): Shares, write: Write<Bypassing>) -> Result<Respon
         }
     };
     let changed = shared.ask(move |insight| {
+        insight.bypass(&name, duration, &who, dry_run).ok_or_else(|| no_function(insight, &name))
+    });
+    changed.await?.map(answer)
+}
+
+async fn clear_memoized(State(shared): Shares, write: Write<DryRun>) -> Result<Response, Problem> {
+    let Write { name, parameters: DryRun { dry_run }, who } = write;
+    let changed = shared.ask(move |insight| {
         insight
-            .bypass(&name, duration, &who, dry_run)
-            .ok_or_else(|| Problem::unknown_name("function", &name, "/functions"))
+            .clear_memoized(&name, &who, dry_run)
+            .ok_or_else(|| Problem::unknown_name("memoized function", &name, "/functions"))
     });
     changed.await?.map(answer)
 }

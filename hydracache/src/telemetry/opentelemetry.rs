@@ -20,6 +20,8 @@ use super::load_times::Exported;
 /// | `cache.event.count` | counter | `{event}` | `cache.name`, `cache.function`, `cache.operation`, `cache.activity` |
 /// | `cache.operation.duration` | histogram | `s` | `cache.name`, `cache.function`, `cache.operation` = `cache.load`, or `cache.invalidate` for the wait of a write |
 /// | `cache.size` | gauge | `{entry}` | `cache.name` |
+/// | `cache.memoized.event.count` | counter | `{event}` | `cache.function`, `cache.activity` = `cache.hit`, `cache.load` or `cache.evicted` |
+/// | `cache.memoized.size` | gauge | `{entry}` | `cache.function` |
 ///
 /// Activities of the operation `cache.get`: `cache.hit`, `cache.miss`, `cache.stale`. Of `cache.load`:
 /// `cache.ok`, `cache.error`. Of `cache.invalidate`: `cache.invalidated`. The durations are off by at most an
@@ -33,6 +35,7 @@ use super::load_times::Exported;
 /// ```
 pub fn observe_with(registry: impl Into<HydraCacheRegistry>, meter: &Meter) -> Export {
     let insight = Insight::start(&registry.into());
+    observe_memoized(&insight, meter);
     // The meter keeps the callbacks. They must not keep the caches alive after the export stops.
     let (events, sizes) = (Arc::downgrade(&insight), Arc::downgrade(&insight));
     let _ = meter
@@ -94,4 +97,37 @@ pub fn observe_with(registry: impl Into<HydraCacheRegistry>, meter: &Meter) -> E
             (0..count).for_each(|_| durations.record(seconds, &attributes));
         });
     })
+}
+
+/// Memoized functions have their own instruments, so that sums over the caches do not include them.
+fn observe_memoized(insight: &Arc<Insight>, meter: &Meter) {
+    let events = Arc::downgrade(insight);
+    let _ = meter
+        .u64_observable_counter("cache.memoized.event.count")
+        .with_unit("{event}")
+        .with_description("Hits, loads and evictions of memoized functions")
+        .with_callback(move |observer| {
+            for function in events.upgrade().iter().flat_map(|insight| insight.memoized()) {
+                let name = KeyValue::new("cache.function", function.name);
+                for (activity, count) in [
+                    ("cache.hit", function.hits),
+                    ("cache.load", function.loads),
+                    ("cache.evicted", function.evictions),
+                ] {
+                    observer.observe(count, &[name.clone(), KeyValue::new("cache.activity", activity)]);
+                }
+            }
+        })
+        .build();
+    let sizes = Arc::downgrade(insight);
+    let _ = meter
+        .u64_observable_gauge("cache.memoized.size")
+        .with_unit("{entry}")
+        .with_description("Entries of memoized functions")
+        .with_callback(move |observer| {
+            for function in sizes.upgrade().iter().flat_map(|insight| insight.memoized()) {
+                observer.observe(function.entries, &[KeyValue::new("cache.function", function.name)]);
+            }
+        })
+        .build();
 }

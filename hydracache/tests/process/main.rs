@@ -2,6 +2,8 @@
 #![cfg(target_os = "linux")]
 #![allow(clippy::unwrap_used, reason = "a test may unwrap")]
 
+mod memoized;
+
 use std::io::{Read as _, Write as _};
 use std::process::{self, Command};
 use std::sync::Arc;

@@ -3,6 +3,7 @@
 mod background;
 mod calls;
 mod manual;
+mod memoized;
 mod recursion;
 #[cfg(feature = "refused")]
 mod refused;

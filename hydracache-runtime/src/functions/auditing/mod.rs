@@ -1,9 +1,11 @@
 //! Which audit a cache gets if its builder sets none: that of its test, of the runtime, or of the
 //! environment.
 //!
-//! `coverage.rs` tells which functions and writes the audits of the process have not seen.
+//! `coverage.rs` tells which functions and writes the audits of the process have not seen. `memoized.rs`
+//! extends an audit to the functions with `#[memoize]`.
 
 pub(crate) mod coverage;
+pub(super) mod memoized;
 
 use std::cell::RefCell;
 use std::sync::{Arc, LazyLock, OnceLock};
@@ -58,6 +60,7 @@ pub(in crate::functions) fn start(engine: &Arc<Engine>, configured: Option<&Audi
 pub(crate) fn in_test<R>(audit: Option<Audit>, test: impl FnOnce() -> R) -> R {
     let audit = audit.or_else(environment_for_one_test);
     let _restore = RestoreAudit(OF_TEST.replace(audit.clone()));
+    memoized::set_in_thread(audit.as_ref());
     let result = test();
     let failure = audit.as_ref().map(|audit| &audit.failure);
     let recorded = failure.and_then(|failure| failure.get().cloned());
@@ -66,6 +69,12 @@ pub(crate) fn in_test<R>(audit: Option<Audit>, test: impl FnOnce() -> R) -> R {
         panic!("{message}");
     }
     result
+}
+
+/// Returns a function that gives the memoized calls of another thread the audit of this thread's test.
+pub(in crate::functions) fn for_threads_of_test() -> impl Fn() + Send + Sync {
+    let audit = OF_TEST.with_borrow(Clone::clone);
+    move || memoized::set_in_thread(audit.as_ref())
 }
 
 /// The audit of the environment with a `failure` of its own, so that a mistake fails only one test.
@@ -79,6 +88,7 @@ struct RestoreAudit(Option<Audit>);
 
 impl Drop for RestoreAudit {
     fn drop(&mut self) {
+        memoized::set_in_thread(self.0.as_ref());
         let own = OF_TEST.replace(self.0.take());
         // A test that has panicked has not taken its alarms. Left open, they would abort the process at its
         // exit.

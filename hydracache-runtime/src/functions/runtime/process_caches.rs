@@ -10,7 +10,7 @@ use crate::cache::builder::LocalBuilder;
 use crate::engine::all_engines;
 use crate::functions::auditing;
 use crate::functions::config::HydraCacheConfig;
-use crate::functions::submitted;
+use crate::functions::{memoized, submitted};
 
 /// The former path of this module, which the log filters of users name.
 const LOG_TARGET: &str = "hydracache_runtime::functions::process_caches";
@@ -43,6 +43,7 @@ impl LocalBuilder {
     /// [`Backend`](crate::ErrorKind::Backend) if the thread for the invalidation bus cannot be started.
     pub fn try_build(self) -> Result<HydraCache, Error> {
         submitted::register_all_entities();
+        memoized::log_problems();
         let cache = self.start()?;
         if !cache.engine.config().is_standalone && !is_caching_enabled() {
             cache.engine.switch_off();
@@ -61,6 +62,14 @@ impl Runtime {
         let others = all_engines()
             .filter(|engine| !engine.config().is_standalone && engine.in_a_runtime.get().is_none());
         others.map(|engine| HydraCache { engine }).collect()
+    }
+
+    /// Applies `enabled` and `audit` to the memoized functions. Only for the installed runtime.
+    pub(in crate::functions) fn switch_memoized(&self) {
+        memoized::set_enabled(self.is_enabled());
+        if let Some(audit) = self.audit() {
+            auditing::memoized::start_in_process(audit);
+        }
     }
 
     /// Applies `enabled = false` and `audit` to the caches that were built before this runtime was installed.

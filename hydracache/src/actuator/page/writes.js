@@ -35,6 +35,13 @@ const ASKS = {
     run: (entries) => `Invalidate ${entries}`,
     danger: true,
   },
+  clear: {
+    route: ({ name }) => [`memoized/${name}/clear`, {}],
+    title: 'Clear',
+    text: (entries) => `This drops ${entries}, in this process only. The next call for each runs the function again.`,
+    run: (entries) => `Clear ${entries}`,
+    danger: true,
+  },
   key: {
     route: ({ cache, target }) => [`caches/${cache}/invalidate`, { key: target }],
     title: 'Invalidate',

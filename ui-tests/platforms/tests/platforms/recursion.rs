@@ -54,3 +54,15 @@ fn a_loader_on_a_segment_has_the_stack_of_its_thread() {
     let call = || Runtime::isolated().sync_scope(|| parsed_below(LEVELS / 10));
     assert_eq!(std::thread::Builder::new().stack_size(256 << 20).spawn(call).unwrap().join().unwrap(), 1);
 }
+
+#[test]
+fn memoized_recursions_on_several_threads_agree() {
+    #[hydracache::memoize]
+    fn ways(right: u32, down: u32) -> u64 {
+        if right == 0 || down == 0 { 1 } else { ways(right - 1, down) + ways(right, down - 1) }
+    }
+
+    let threads = [(); 4].map(|()| std::thread::spawn(|| ways(30, 30)));
+    assert_eq!(threads.map(|thread| thread.join().unwrap()), [118_264_581_564_861_424; 4]);
+    assert_eq!(ways::stats().entries, 960);
+}

@@ -1,0 +1,80 @@
+//! The functions with `#[memoize]`, and their counters.
+//!
+//! They are reported apart from the cached functions. They measure no time, and the millions of calls of one
+//! recursion would drown every total and hit ratio.
+
+use hydracache_memoize::__memoize::{Site, sites};
+use serde::Serialize;
+
+use super::Insight;
+use crate::base::sort::sort_by_key;
+
+/// A memoized function with a name that no other one has.
+pub(super) struct Memoized {
+    name: String,
+    site: &'static Site,
+}
+
+/// A memoized function. Its counters cover the whole process, since its start.
+#[derive(Debug, Serialize)]
+pub struct MemoizedReport {
+    pub name: String,
+    file: &'static str,
+    line: u32,
+    enabled: bool,
+    pub hits: u64,
+    pub loads: u64,
+    pub evictions: u64,
+    pub entries: u64,
+    /// `None` if there is no limit.
+    max_capacity: Option<usize>,
+}
+
+impl Memoized {
+    /// All of the program, sorted by name. Further functions with the same name get `-2`, `-3` and so on, in
+    /// source order. No path ends like that.
+    pub(super) fn all() -> Vec<Self> {
+        let mut sites: Vec<_> = sites().collect();
+        sort_by_key(&mut sites, |site| (site.name(), site.file(), site.line()));
+        let mut all = Vec::new();
+        for namesakes in sites.chunk_by(|one, other| one.name() == other.name()) {
+            for (number, &site) in (1..).zip(namesakes) {
+                let path = site.name();
+                let name = if number == 1 { path.to_owned() } else { format!("{path}-{number}") };
+                all.push(Self { name, site });
+            }
+        }
+        all
+    }
+
+    fn report(&self) -> MemoizedReport {
+        let stats = self.site.stats();
+        MemoizedReport {
+            name: self.name.clone(),
+            file: self.site.file(),
+            line: self.site.line(),
+            enabled: self.site.is_enabled(),
+            hits: stats.hits,
+            loads: stats.loads,
+            evictions: stats.evictions,
+            entries: stats.entries,
+            max_capacity: self.site.max_capacity(),
+        }
+    }
+}
+
+impl Insight {
+    /// All memoized functions, called or not. A registry without a runtime has none.
+    pub fn memoized(&self) -> Vec<MemoizedReport> {
+        self.memoized.iter().map(Memoized::report).collect()
+    }
+
+    /// Whether a memoized function has this name.
+    pub fn is_memoized(&self, function: &str) -> bool {
+        self.memoized_site(function).is_some()
+    }
+
+    pub(super) fn memoized_site(&self, function: &str) -> Option<&'static Site> {
+        self.memoized.iter().find(|known| known.name == function).map(|known| known.site)
+    }
+}
