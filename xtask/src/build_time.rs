@@ -5,6 +5,7 @@
 //! a library is not in it.
 
 mod forms;
+pub(crate) mod memoize;
 mod package;
 
 use anyhow::ensure;

@@ -17,8 +17,14 @@ use crate::{release, workspace};
 use rustdoc::Features;
 
 /// The crates that programs depend on.
-const CRATES: [&str; 5] =
-    ["hydracache", "hydracache-cluster", "hydracache-db", "hydracache-macros", "hydracache-runtime"];
+const CRATES: [&str; 6] = [
+    "hydracache",
+    "hydracache-cluster",
+    "hydracache-db",
+    "hydracache-macros",
+    "hydracache-memoize",
+    "hydracache-runtime",
+];
 
 /// A crate that `hydracache-cluster` re-exports with the same paths. So its items are in the lists of that
 /// one.
@@ -109,15 +115,16 @@ fn with_all_features(root: &Path) -> anyhow::Result<Vec<Items>> {
 }
 
 fn items(root: &Path, features: Features) -> anyhow::Result<Vec<Items>> {
-    // Earlier releases lack it.
-    let has_clients = workspace::members(root)?.iter().any(|package| package.name == CLIENTS);
-    let crates: Vec<_> = CRATES.into_iter().chain(has_clients.then_some(CLIENTS)).collect();
+    // Earlier releases lack some of the crates.
+    let members = workspace::members(root)?;
+    let exists = |name: &&str| members.iter().any(|package| package.name == *name);
+    let crates: Vec<_> = CRATES.into_iter().chain([CLIENTS]).filter(exists).collect();
     let mut lists = BTreeMap::<_, Items>::new();
     for (&name, json) in crates.iter().zip(rustdoc::write_json(root, &crates, features)?) {
         let list = if name == CLIENTS { "hydracache-cluster" } else { name };
         lists.entry(list).or_default().extend(listing::items(&json)?);
     }
-    Ok(CRATES.iter().filter_map(|name| lists.remove(name)).collect())
+    Ok(CRATES.iter().map(|name| lists.remove(name).unwrap_or_default()).collect())
 }
 
 fn recorded() -> anyhow::Result<Vec<Api>> {

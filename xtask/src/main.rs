@@ -76,8 +76,9 @@ fn run(task: Task) -> anyhow::Result<()> {
         Task::CheckFeatures { quick: true } => features::check_main(),
         Task::CheckFeatures { quick: false } => features::check_all(),
         Task::CheckPlatforms { platforms } => platforms::check(&platforms),
-        Task::BuildTime { check: true } => build_time::check(),
-        Task::BuildTime { check: false } => build_time::run(),
+        Task::BuildTime { check: true, .. } => build_time::check(),
+        Task::BuildTime { memoize: true, .. } => build_time::memoize::compare(),
+        Task::BuildTime { .. } => build_time::run(),
         Task::Package { name } => package::write(&name),
     }
 }

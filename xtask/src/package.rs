@@ -101,7 +101,8 @@ fn with_published_dependencies(page: &str, crates: &[String], name: &Name) -> St
         page.split_inclusive('\n').filter(|line| !line.starts_with("The name `hydracache` on crates.io"));
     crates.iter().fold(kept.collect(), |page: String, own| {
         let published = format!("package = \"{}\", version = \"{VERSION}\"", name.of(own));
-        page.replace(&format!("path = \"../hydracache/{own}\""), &published)
+        let directory = if own == "hydracache-memoize" { "hydracache-runtime/memoize" } else { own };
+        page.replace(&format!("path = \"../hydracache/{directory}\""), &published)
     })
 }
 
@@ -111,12 +112,20 @@ mod tests {
 
     #[test]
     fn the_readme_of_a_package_installs_that_package() {
-        let crates = ["hydracache".to_owned()];
-        let readme =
-            without_advice_to_clone(&fs::read_to_string(workspace::root().join("README.md")).unwrap())
-                .unwrap();
-        let readme = with_published_dependencies(&readme, &crates, &Name::new("memo", &crates, "").unwrap());
-        assert!(readme.contains("\nhydracache = { package = \"memo\", version = "));
-        assert!(!readme.contains("cargo add"));
+        let crates = ["hydracache", "hydracache-memoize"].map(str::to_owned);
+        let name = Name::new("memo", &crates, "").unwrap();
+        for (file, dependency) in [
+            ("README.md", "\nhydracache = { package = \"memo\", version = "),
+            (
+                "hydracache-runtime/memoize/README.md",
+                "\nhydracache-memoize = { package = \"memo-memoize\", version = ",
+            ),
+        ] {
+            let readme = fs::read_to_string(workspace::root().join(file)).unwrap();
+            let readme =
+                with_published_dependencies(&without_advice_to_clone(&readme).unwrap(), &crates, &name);
+            assert!(readme.contains(dependency), "{file}");
+            assert!(!readme.contains("cargo add"), "{file}");
+        }
     }
 }

@@ -7,8 +7,16 @@ use anyhow::ensure;
 use crate::compatibility;
 
 /// Implementation details of the runtime. Replacing one of these crates must not break users.
-const HIDDEN_CRATES: &[&str] =
-    &["arrayvec", "event_listener", "hashbrown", "mini_moka", "quick_cache", "smallvec", "smol_str"];
+const HIDDEN_CRATES: &[&str] = &[
+    "arrayvec",
+    "event_listener",
+    "foldhash",
+    "hashbrown",
+    "mini_moka",
+    "quick_cache",
+    "smallvec",
+    "smol_str",
+];
 
 /// Reports every public item that names a hidden crate.
 pub(crate) fn check() -> anyhow::Result<()> {

@@ -3,6 +3,7 @@
 use std::collections::HashMap;
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::process::Command;
 use std::time::{Duration, Instant};
 
 use anyhow::Context as _;
@@ -105,11 +106,17 @@ strip = true
         let mut command = workspace::cargo(&[arguments[0], "--quiet", "--offline", "--target-dir=target"]);
         command.current_dir(&self.folder).args((form.name == PEER.name).then_some("--features=cached"));
         command.args(&arguments[1..]);
-        let (started, cpu_before) = (Instant::now(), cpu_time_of_children());
-        workspace::run(command)?;
-        let cpu = cpu_time_of_children().zip(cpu_before).map(|(after, before)| after.saturating_sub(before));
-        Ok(cpu.unwrap_or_else(|| started.elapsed()))
+        timed(command)
     }
+}
+
+/// Runs a command. Returns its CPU time on Linux, and the elapsed time elsewhere.
+pub(super) fn timed(command: Command) -> anyhow::Result<Duration> {
+    let started = Instant::now();
+    let cpu_before = cpu_time_of_children();
+    workspace::run(command)?;
+    let cpu = cpu_time_of_children().zip(cpu_before).map(|(after, before)| after.saturating_sub(before));
+    Ok(cpu.unwrap_or_else(|| started.elapsed()))
 }
 
 /// The instructions in the bodies of functions, as `cargo llvm-lines` counts them.

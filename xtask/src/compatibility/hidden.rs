@@ -7,8 +7,8 @@ use std::collections::BTreeSet;
 
 use serde_json::{Map, Value};
 
-/// Hidden re-exports that are no old names: they serve our own crates and tests.
-const INTERNAL_EXPORTS: [&str; 3] = ["entry", "key", "ownership"];
+/// Hidden re-exports that are no old names: they serve generated code, or our own crates and tests.
+const INTERNAL_EXPORTS: [&str; 4] = ["__memoize", "entry", "key", "ownership"];
 
 /// The items of rustdoc's JSON by their ids.
 type Index = Map<String, Value>;

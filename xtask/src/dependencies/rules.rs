@@ -13,6 +13,10 @@ struct Row {
 
 const CLIENTS: &str = "hydracache-cluster/clients";
 
+const MEMOIZE: &str = "hydracache-runtime/memoize";
+
+const MEMOIZE_MACROS: &str = "hydracache-macros/memoize";
+
 const USER_OF_THE_FACADE: &[&str] = &["hydracache"];
 
 const USER_OF_DATABASES: &[&str] = &["hydracache", "hydracache-db"];
@@ -24,7 +28,9 @@ const USER_OF_LIBRARIES: &[&str] =
 
 const TABLE: &[Row] = &[
     Row { folder: "hydracache-macros", ours: &[], optional: &[] },
-    Row { folder: "hydracache-runtime", ours: &[], optional: &[] },
+    Row { folder: MEMOIZE_MACROS, ours: &[], optional: &[] },
+    Row { folder: MEMOIZE, ours: &[MEMOIZE_MACROS], optional: &[] },
+    Row { folder: "hydracache-runtime", ours: &[MEMOIZE], optional: &[] },
     Row {
         folder: "hydracache-db",
         ours: &["hydracache", "hydracache-runtime", "hydracache-macros"],
@@ -32,7 +38,11 @@ const TABLE: &[Row] = &[
     },
     Row { folder: "hydracache-cluster", ours: &["hydracache-runtime"], optional: &[CLIENTS] },
     Row { folder: CLIENTS, ours: &["hydracache-runtime"], optional: &[] },
-    Row { folder: "hydracache", ours: &["hydracache-macros", "hydracache-runtime"], optional: &[CLIENTS] },
+    Row {
+        folder: "hydracache",
+        ours: &["hydracache-macros", "hydracache-runtime", MEMOIZE],
+        optional: &[CLIENTS],
+    },
     Row { folder: "ui-tests", ours: USER_OF_DATABASES, optional: &[] },
     Row { folder: "ui-tests/compatibility", ours: USER_OF_ALL, optional: &[] },
     Row { folder: "ui-tests/discovery/application", ours: USER_OF_LIBRARIES, optional: &[] },
@@ -45,8 +55,11 @@ const TABLE: &[Row] = &[
     Row { folder: "xtask", ours: USER_OF_THE_FACADE, optional: &[] },
 ];
 
-/// The only dependencies of the macro crate. Every other one would slow down the builds of all users.
+/// The only dependencies of the macro crates. Every other one would slow down the builds of all users.
 const MACRO_CRATES: &[&str] = &["syn", "quote", "proc-macro2", "toml_parser"];
+
+/// The only dependencies of `hydracache-memoize`, which small programs use alone.
+const MEMOIZE_CRATES: &[&str] = &["foldhash", "hashbrown", "inventory", "spin"];
 
 /// Crates for databases, sockets and HTTP, with their families: `sqlx` includes `sqlx-core`.
 const IO_FAMILIES: &[&str] = &[
@@ -79,7 +92,8 @@ pub(crate) fn violations(workspace: &Workspace) -> Vec<Violation> {
     for member in &workspace.members {
         internal(member, &mut found);
         match member.folder.as_str() {
-            "hydracache-macros" => macros_outside(member, &mut found),
+            "hydracache-macros" | MEMOIZE_MACROS => only_from(MACRO_CRATES, member, &mut found),
+            MEMOIZE => only_from(MEMOIZE_CRATES, member, &mut found),
             "hydracache-runtime" => {
                 runtime_manifest(member, &mut found);
                 tokio_without_sockets(member, &mut found);
@@ -121,10 +135,11 @@ fn internal(member: &Member, found: &mut Vec<Violation>) {
     }
 }
 
-fn macros_outside(member: &Member, found: &mut Vec<Violation>) {
+/// Checks the dependencies from outside the workspace against a list.
+fn only_from(allowed: &[&str], member: &Member, found: &mut Vec<Violation>) {
     for dependency in shipped(member).filter(|dependency| dependency.folder.is_none()) {
-        if !MACRO_CRATES.contains(&dependency.name.as_str()) {
-            let rule = format!("the macro crate may use only: {}", MACRO_CRATES.join(", "));
+        if !allowed.contains(&dependency.name.as_str()) {
+            let rule = format!("this crate may use only: {}", allowed.join(", "));
             found.push(violation(member, &dependency.name, &rule));
         }
     }

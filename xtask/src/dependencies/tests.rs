@@ -109,6 +109,14 @@ fn the_macro_crate_uses_only_the_syntax_crates() {
 }
 
 #[test]
+fn memoize_needs_neither_the_runtime_nor_its_dependencies() {
+    let memoize = "hydracache-runtime/memoize";
+    let dependencies = vec![ours("hydracache-runtime"), outside("hashbrown"), outside("tokio")];
+    let refused = ["hydracache-runtime", "tokio"].map(|name| format!("{memoize} -> {name}"));
+    assert_eq!(broken(member(memoize, dependencies)), refused);
+}
+
+#[test]
 fn the_runtime_has_no_driver_not_even_an_optional_one() {
     let runtime = member("hydracache-runtime", vec![optional(outside("sqlx-core"))]);
     assert_eq!(broken(runtime), ["hydracache-runtime -> sqlx-core"]);

@@ -96,6 +96,7 @@ const FEATURES: &[Job] = &[
 const PACKAGES: &[Job] = &[
     Job::script("programs that depend on the packages, by git and by path", &[".ci/check-packages", "all"]),
     Job::script("the packages under another name", &[".ci/check-packages", "renamed"]),
+    Job::script("`hydracache-memoize` alone, with its oldest Rust", &[".ci/check-packages", "memoize"]),
     Job::script("the oldest versions of dependencies", &[".ci/check-minimum"]),
     Job::script("transactions of SeaORM 1.1 and sqlx 0.8", &[".ci/check-older-drivers"]),
     Job::script("the manifests of Kubernetes and the alert rules", &[".ci/check-manifests"]),
