@@ -8,7 +8,7 @@ use crate::rounds::Effort;
 use crate::rows::instructions::CHILD;
 use crate::rows::shapes::limits;
 use crate::rows::writes::WRITER;
-use crate::rows::{ROWS, Row};
+use crate::rows::{ROWS, Row, blocking};
 
 /// Internal option: measure one row and print only its section.
 pub(crate) const SECTION: &str = "section";
@@ -22,6 +22,11 @@ pub(crate) enum Command {
     Limits,
     /// Run one of those calls, as a child process under valgrind.
     CountedShape(String),
+    /// Take one sample of the row `blocking`, as a child process.
+    BlockingSample {
+        case: String,
+        library: String,
+    },
     /// Measure rows, each in a child process.
     Table {
         rows: Vec<Row>,
@@ -68,6 +73,10 @@ pub(crate) fn parse(arguments: impl IntoIterator<Item = OsString>) -> Result<Com
             Arg::Long("chart") => return Ok(Command::Chart),
             Arg::Long("limits") => return Ok(Command::Limits),
             Arg::Long(limits::CHILD) => return Ok(Command::CountedShape(parser.value()?.string()?)),
+            Arg::Long(blocking::CHILD) => {
+                let case = parser.value()?.string()?;
+                return Ok(Command::BlockingSample { case, library: parser.value()?.string()? });
+            }
             Arg::Long(child) if child == SECTION => section = true,
             Arg::Long("help") | Arg::Short('h') => return Ok(Command::Help),
             Arg::Long(child) if child == CHILD => {

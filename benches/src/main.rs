@@ -48,6 +48,7 @@ fn run() -> Result<(), String> {
         Command::Chart => chart::write()?,
         Command::Limits => rows::shapes::limits::check()?,
         Command::CountedShape(name) => rows::shapes::limits::run_counted(&name)?,
+        Command::BlockingSample { case, library } => rows::blocking::print_sample(&case, &library)?,
         Command::Counted { contestant, operations } => {
             rows::instructions::run_counted(&contestant, operations)?;
         }

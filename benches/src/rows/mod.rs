@@ -4,6 +4,7 @@
 
 mod actuator;
 mod batch;
+pub(crate) mod blocking;
 mod callers;
 mod cluster;
 mod database;
@@ -33,8 +34,9 @@ pub(crate) struct Row {
     pub(crate) measure: fn(Effort) -> Section,
 }
 
-pub(crate) const ROWS: [Row; 23] = [
+pub(crate) const ROWS: [Row; 24] = [
     Row { name: "shapes", about: "a call, by its arguments", measure: shapes::measure },
+    Row { name: "blocking", about: "pure blocking functions", measure: blocking::measure },
     Row { name: "service", about: "a call with Zipf keys, a TTL and a tag", measure: service::measure },
     Row {
         name: "variants",

@@ -5,8 +5,9 @@
 
 mod from_cached;
 mod from_others;
+mod to_memoize;
 
-/// The sections about libraries that this package does not have.
+/// The sections whose other side is not run.
 const ONLY_OUR_SIDE: [&str; 4] = ["Version 0.x", "From `memoize`", "From Spring", "From FusionCache"];
 
 #[test]
@@ -15,6 +16,7 @@ fn all_rust_code_of_the_tables_is_tested() {
     let tests = dense(concat!(
         include_str!("from_cached.rs"),
         include_str!("from_others.rs"),
+        include_str!("to_memoize.rs"),
         include_str!("../../../hydracache/tests/it/moving_over.rs"),
     ));
     for text in include_str!("../../../docs/reference/moving_over.md").split("## ") {

@@ -1,0 +1,87 @@
+//! Pure blocking functions: `#[memoize]`, `#[cached]`, and the plain forms of other libraries.
+//!
+//! The tables of these functions are statics. So each sample runs in a new process, which has empty tables
+//! and new hash seeds.
+
+mod cases;
+mod libraries;
+
+use std::env;
+use std::process::{Command, Stdio};
+
+use hydracache::HydraCache;
+
+use self::cases::{CASES, Case, Sample};
+use self::libraries::{LIBRARIES, Library, MEMOIZE, PLAIN_CACHED};
+use crate::contestants::ours::runtime_with;
+use crate::number::short;
+use crate::rounds::{Effort, Figures, named};
+use crate::table::Section;
+
+/// Internal option: print one sample of a case and a library, as a child process.
+pub(crate) const CHILD: &str = "blocking-sample";
+
+pub(crate) fn measure(effort: Effort) -> Section {
+    let rounds = if effort.quick { 1 } else { 15 };
+    let mut section = Section::new("Pure blocking functions");
+    section.note(
+        "The bodies are trivial. Each attribute has its defaults, except where a line needs a size: `cached` and \
+         `memoize` are then unbounded, and `memoize` has a table for each thread, without a lock. quick_cache uses \
+         `get` and `insert`. Hits cycle through 1,000 keys, and a string has 20 bytes. Misses fill an empty table \
+         with 10,000 keys. The recursion counts the paths through a grid of 300 × 300. Each sample runs in a new \
+         process.",
+    );
+    let ratio_title = format!("{MEMOIZE} ÷ {PLAIN_CACHED}");
+    let mut header = vec!["nanoseconds"];
+    header.extend(LIBRARIES.map(|library| library.name));
+    header.push(&ratio_title);
+    section.table(&header);
+    for case in &CASES {
+        let figures = take_turns(case, rounds);
+        let mut line = vec![case.name.to_owned()];
+        line.extend(figures.iter().map(|library| short(library.median())));
+        line.push(short(named(&figures, MEMOIZE).ratio(named(&figures, PLAIN_CACHED))));
+        section.line(line);
+    }
+    section
+}
+
+/// Panics unless all libraries return the same results.
+fn take_turns(case: &Case, rounds: usize) -> [Figures; LIBRARIES.len()] {
+    let mut all = LIBRARIES.map(|library| Figures { name: library.name, samples: Vec::new() });
+    let mut first_checksum = None;
+    for _ in 0..rounds {
+        for (library, figures) in LIBRARIES.iter().zip(&mut all) {
+            let Sample { nanos, checksum } = sample_in_child(case, library);
+            assert_eq!(checksum, *first_checksum.get_or_insert(checksum), "{}: {}", library.name, case.name);
+            figures.samples.push(nanos);
+        }
+    }
+    all
+}
+
+fn sample_in_child(case: &Case, library: &Library) -> Sample {
+    let mut child = Command::new(env::current_exe().expect("the program has a path"));
+    child.args([&format!("--{CHILD}"), case.name, library.name]).stderr(Stdio::inherit());
+    let output = child.output().expect("the program can start itself");
+    let sample = parse(&String::from_utf8_lossy(&output.stdout));
+    sample.unwrap_or_else(|| panic!("{}: {}: {}", library.name, case.name, output.status))
+}
+
+fn parse(line: &str) -> Option<Sample> {
+    let (nanos, checksum) = line.trim().split_once(' ')?;
+    Some(Sample { nanos: nanos.parse().ok()?, checksum: checksum.parse().ok()? })
+}
+
+pub(crate) fn print_sample(case: &str, library: &str) -> Result<(), String> {
+    let Some(case) = CASES.iter().find(|known| known.name == case) else {
+        return Err(format!("there is no line `{case}`"));
+    };
+    let Some(library) = LIBRARIES.iter().find(|known| known.name == library) else {
+        return Err(format!("there is no column {library}"));
+    };
+    runtime_with(HydraCache::local().build()).install().map_err(|error| error.to_string())?;
+    let Sample { nanos, checksum } = (case.run)(library);
+    println!("{nanos} {checksum}");
+    Ok(())
+}
