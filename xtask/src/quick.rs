@@ -47,7 +47,7 @@ const LEFT_OUT: &[LeftOut] = &[
         what: "the compile-fail suite",
         why: "compiles hundreds of programs",
         packages: &["discovery-application", "hydracache-ui-tests"],
-        programs: &[],
+        programs: &["ui"],
     },
     LeftOut {
         what: "documentation tests",

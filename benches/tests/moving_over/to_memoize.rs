@@ -1,5 +1,7 @@
 //! The attributes of the crates `cached` and `memoize` pass the same checks as our `#[memoize]`.
 
+#![allow(dead_code, reason = "the `memoize` crate adds functions that few tests call")]
+
 use std::cell::Cell;
 
 use cached::Cached as _;

@@ -56,6 +56,7 @@ macro_rules! with_attributes {
         $module:ident, $name:expr, #[$plain:meta] #[$large:meta] #[$bounded:meta],
         strings: ($($string:tt)+), queries: ($($query:tt)+), $pass:path
     ) => {
+        #[allow(dead_code, reason = "`memoize` adds functions that no line calls")]
         mod $module {
             use std::sync::Arc;
 
