@@ -59,10 +59,12 @@ pub(crate) fn stderr_without_log(row: &Row) -> String {
 
 fn run(row: &Row, cured: bool, has_log: bool) -> Output {
     let folder = tempfile::tempdir().unwrap();
+    // Several rows may have the same kind and advice.
+    let position = ROWS.iter().position(|other| std::ptr::eq(other, row)).unwrap();
     let output = Command::new(env::current_exe().unwrap())
         .args(["--exact", "process::scenario", "--nocapture"])
         .current_dir(&folder)
-        .env("PROBLEM_SCENARIO", json!([row.kind, row.advice, cured, has_log]).to_string())
+        .env("PROBLEM_SCENARIO", json!([position, cured, has_log]).to_string())
         .envs(row.variables.get(usize::from(cured)).and_then(|variable| variable.split_once('=')))
         .output()
         .unwrap();
@@ -79,11 +81,11 @@ fn run(row: &Row, cured: bool, has_log: bool) -> Output {
 #[tokio::test]
 async fn scenario() {
     let Ok(wanted) = env::var("PROBLEM_SCENARIO") else { return };
-    let (kind, advice, cured, has_log): (String, String, bool, bool) = serde_json::from_str(&wanted).unwrap();
+    let (position, cured, has_log): (usize, bool, bool) = serde_json::from_str(&wanted).unwrap();
     if has_log {
         tracing_subscriber::fmt().with_max_level(tracing::Level::WARN).with_writer(std::io::stderr).init();
     }
-    let row = ROWS.iter().find(|row| row.kind == kind && row.advice == advice).unwrap();
+    let row = &ROWS[position];
     print_report(&(row.scenario)(cured).await).await;
 }
 
