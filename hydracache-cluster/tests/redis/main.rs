@@ -7,6 +7,7 @@
 
 mod bad_input;
 mod bus;
+mod busy_reads;
 mod closed_connections;
 mod cluster;
 mod conformance;
@@ -16,6 +17,7 @@ mod fleet;
 mod limited;
 mod long_keys;
 mod managed;
+mod new_ids;
 mod own_writes;
 mod pressure_race;
 mod process;

@@ -23,6 +23,11 @@ pub(crate) fn run<F: Future>(test: F) -> F::Output {
     runtime.block_on(test)
 }
 
+/// A cache whose calls and leases outlast any pause of a busy machine.
+pub(crate) fn patient_cache(tier: RedisTier) -> HydraCache {
+    HydraCache::local().tier(tier).tier_timeout(PATIENT).near_lease(PATIENT).build()
+}
+
 /// A process that reads a number from a source.
 pub(crate) struct Process {
     pub(crate) cache: HydraCache,

@@ -75,6 +75,7 @@ fn every_bug_has_a_test() {
             | PlantedBug::NoMarkerCheck
             | PlantedBug::MarkersAfterLoad
             | PlantedBug::OverwriteIgnoresOthers
+            | PlantedBug::LikelyTagIsTrusted
             | PlantedBug::NoEpochCheck => second_tier::COVERED.contains(&bug),
             PlantedBug::ProvisionalValueStays
             | PlantedBug::ProvisionalValueIsShared

@@ -19,6 +19,7 @@ pub(crate) const COVERED: &[PlantedBug] = &[
     PlantedBug::NoMarkerCheck,
     PlantedBug::MarkersAfterLoad,
     PlantedBug::NoEpochCheck,
+    PlantedBug::LikelyTagIsTrusted,
     PlantedBug::OverwriteIgnoresOthers,
 ];
 
@@ -163,6 +164,18 @@ fn markers_from_after_the_load() {
 #[test]
 fn late_tags_without_their_epochs() {
     must_go_red(PlantedBug::NoEpochCheck, || run(|all| write_during_a_load(all, late_tag(KEY))));
+}
+
+#[test]
+fn likely_tags_without_a_comparison_of_their_markers() {
+    must_go_red(PlantedBug::LikelyTagIsTrusted, || {
+        run(async |all: Processes| {
+            all.there.call(KEY, || std::future::ready(all.source.row())).await;
+            all.settle(&all.there, 1).await;
+            all.write(declared_tag(KEY)).await;
+            write_during_a_load(all, late_tag(KEY)).await
+        })
+    });
 }
 
 #[test]

@@ -14,13 +14,16 @@ use hydracache_runtime::Marker;
 use redis::{Pipeline, Value};
 use tokio::sync::Notify;
 
+use super::PlantedBug;
 use super::commands::Commands;
+use super::read_tags::ReadTags;
 use super::reports::{Reports, Verdict};
 use crate::redis_server::{Link, accepted, is_unsupported};
 
 /// The tracking of one connection.
 pub(super) struct Tracking {
     pub(super) commands: Commands,
+    pub(super) read_tags: ReadTags,
     reports: Mutex<Reports>,
     /// Notified when a report waits for a round.
     pub(super) suspected: Notify,
@@ -28,10 +31,11 @@ pub(super) struct Tracking {
 }
 
 impl Tracking {
-    pub(super) fn new(commands: Commands) -> Self {
+    pub(super) fn new(commands: Commands, bug: Option<PlantedBug>) -> Self {
         let near = commands.near.clone();
         Self {
             commands,
+            read_tags: ReadTags::new(bug),
             reports: Mutex::new(Reports::new(move |name| near.is_lasting(name))),
             suspected: Notify::new(),
             has_reported: AtomicBool::new(false),

@@ -57,6 +57,8 @@ crate::__planted_bugs! {
     MarkersAfterLoad,
     /// Tags that are only known from the value are stored without a look at their epochs.
     NoEpochCheck,
+    /// A tag that the replaced record has listed counts as unchanged, whatever its marker is after the load.
+    LikelyTagIsTrusted,
     /// The disk tier goes on with a table of markers that is no longer in its folder.
     DiskKeepsRemovedMarkers,
     /// A value is kept although its source may not have had the latest write.

@@ -284,6 +284,12 @@ impl NearCopies {
     pub fn is_lasting(&self, marker: &str) -> bool {
         Names::is_lasting(marker)
     }
+
+    /// Whether a marker of any cache is that of a tag.
+    #[doc(hidden)]
+    pub fn is_tag(marker: &str) -> bool {
+        marker.split_once(':').is_some_and(|(_cache, name)| name.starts_with("t:"))
+    }
 }
 
 #[cfg(test)]
@@ -297,6 +303,7 @@ mod tests {
         assert_ne!(one.tag("x"), one.key("x"));
         assert_eq!(other.tag_of(&other.tag("user:1")), Some("user:1"));
         assert_eq!(one.tag_of(&other.tag("user:1")), None);
+        assert!(NearCopies::is_tag(&other.tag("x")) && !NearCopies::is_tag(&other.key("t:x")));
     }
 
     #[test]
