@@ -17,6 +17,7 @@ mod large_value;
 mod memory;
 mod miss;
 mod overtaken;
+mod redis_costs;
 mod service;
 pub(crate) mod shapes;
 mod states;
@@ -34,7 +35,7 @@ pub(crate) struct Row {
     pub(crate) measure: fn(Effort) -> Section,
 }
 
-pub(crate) const ROWS: [Row; 24] = [
+pub(crate) const ROWS: [Row; 25] = [
     Row { name: "shapes", about: "a call, by its arguments", measure: shapes::measure },
     Row { name: "blocking", about: "pure blocking functions", measure: blocking::measure },
     Row { name: "service", about: "a call with Zipf keys, a TTL and a tag", measure: service::measure },
@@ -53,6 +54,7 @@ pub(crate) const ROWS: [Row; 24] = [
     Row { name: "cluster", about: "a cluster of three nodes", measure: cluster::measure },
     Row { name: "writes", about: "annotated writes in three processes", measure: writes::measure },
     Row { name: "tier", about: "a second tier on Redis", measure: tier::measure },
+    Row { name: "redis-costs", about: "entities, lists and writes on Redis", measure: redis_costs::measure },
     Row { name: "disk", about: "a second tier on the disk", measure: disk::measure },
     Row { name: "database", about: "a hit of a prepared database result", measure: database::measure },
     Row { name: "actuator", about: "a hit while the actuator is in use", measure: actuator::measure },

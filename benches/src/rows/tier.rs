@@ -84,8 +84,9 @@ fn runtime(cache: HydraCache) -> Runtime {
 
 async fn measure_with(url: &str, effort: Effort, section: &mut Section) {
     section.note(
-        "The server runs on this machine. The plain commands read as many names and as many bytes over the same client: a value, and the markers of its \
-         key, its tag, its function and its cache.",
+        "The server runs on this machine. The value contains no entity, so a hit takes one round trip. \
+         The plain commands ask the same client for as many names, which do not exist: \
+         a value, and the markers of its key, its tag, its function and its cache.",
     );
     let cache = HydraCache::local().tier(RedisTier::connect(url)).build();
     let (plain, tiered) = (runtime(HydraCache::local().build()), runtime(cache.clone()));
