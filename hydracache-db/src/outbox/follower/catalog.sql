@@ -24,10 +24,16 @@ union all (
         select function, coalesce(listed.oid, (select min(tgrelid) from pg_trigger where tgfoid = function)) as root
         from functions
         left join lateral (
-            select pg_class.oid
+            select named.oid
             from generate_series(1, cardinality(names), 2) nth
-            join pg_namespace on nspname = names[nth]::name
-            join pg_class on relnamespace = pg_namespace.oid and relname = names[nth + 1]::name
+            -- The limit forces one index lookup per name. A plain join is quadratic if many schemas have that table.
+            cross join lateral (
+                select oid
+                from pg_class
+                where relname = names[nth + 1]::name
+                    and relnamespace = (select oid from pg_namespace where nspname = names[nth]::name)
+                limit 1
+            ) named
         ) listed on true
     ),
     -- Tenants with a schema each share a function, and early releases listed only the last of them. So a table
