@@ -8,7 +8,7 @@ use std::marker::PhantomData;
 /// What a table can store.
 #[diagnostic::on_unimplemented(
     message = "`#[memoize]` cannot store `{Self}`",
-    label = "needs `Clone + Send + Sync`",
+    label = "needs `Clone + Send + Sync + 'static`",
     note = "each hit returns a clone: add `#[derive(Clone)]`, or return an `Arc`",
     note = "all threads share the results: use `Arc` instead of `Rc`"
 )]
@@ -26,8 +26,8 @@ pub trait Conversion<R>: Copy {
     fn output(self, value: Self::Value) -> R;
 }
 
-#[derive(Clone, Copy)]
-struct OnlyOk;
+#[derive(Debug, Clone, Copy)]
+pub struct OnlyOk;
 
 impl<T: Value, E> Conversion<Result<T, E>> for OnlyOk {
     type Value = T;
@@ -41,8 +41,8 @@ impl<T: Value, E> Conversion<Result<T, E>> for OnlyOk {
     }
 }
 
-#[derive(Clone, Copy)]
-struct Whole;
+#[derive(Debug, Clone, Copy)]
+pub struct Whole;
 
 impl<R: Value> Conversion<R> for Whole {
     type Value = R;
@@ -57,9 +57,6 @@ impl<R: Value> Conversion<R> for Whole {
 }
 
 /// Chooses the conversion for the return type `R`.
-///
-/// The conversion is opaque, so a type that is not a [`Value`] causes one error here, and none where it is
-/// used.
 #[derive(Debug)]
 pub struct Output<R>(PhantomData<R>);
 
@@ -68,7 +65,7 @@ impl<R> Output<R> {
 }
 
 impl<T, E> Output<Result<T, E>> {
-    pub fn conversion(self) -> impl Conversion<Result<T, E>>
+    pub fn conversion(self) -> OnlyOk
     where
         T: Value,
     {
@@ -83,7 +80,7 @@ impl<T, E> Output<Result<T, E>> {
 
 /// The methods of [`Output`] for every type but `Result`.
 pub trait OtherOutput<R>: Sized {
-    fn conversion(self) -> impl Conversion<R>
+    fn conversion(self) -> Whole
     where
         R: Value,
     {

@@ -109,6 +109,20 @@ fn each_instance_of_a_generic_type_has_its_own_entries() {
     assert_eq!(Layout::<u8>::label_cache().stats().loads, 4);
 }
 
+#[test]
+fn an_error_may_borrow_from_the_instance() {
+    struct Field(String);
+    #[memoize_impl]
+    impl Field {
+        #[memoize(receiver = skip)]
+        fn parse(&self, text: &str) -> Result<u8, &str> {
+            text.parse().map_err(|_| self.0.as_str())
+        }
+    }
+    let field = Field("age".into());
+    assert_eq!([field.parse("x"), Field::parse_cache().uncached(&field, "x")], [Err("age"); 2]);
+}
+
 #[derive(Clone)]
 struct Ruler(usize);
 

@@ -1,0 +1,10 @@
+use hydracache_memoize::memoize;
+
+struct Font;
+
+impl Font {
+    #[memoize]
+    fn default_size() -> u8 { 12 }
+}
+
+fn main() {}

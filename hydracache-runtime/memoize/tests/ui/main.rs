@@ -1,0 +1,9 @@
+//! The programs in `fail` must not compile. The `.stderr` file next to each has the expected errors.
+//!
+//! `TRYBUILD=overwrite cargo test -p hydracache-memoize --test ui` writes those files. Review the changes
+//! with `git diff`: each mistake should cause one error.
+
+#[test]
+fn refused_programs_have_the_expected_errors() {
+    trybuild::TestCases::new().compile_fail("tests/ui/fail/*.rs");
+}
