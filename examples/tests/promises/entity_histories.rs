@@ -179,7 +179,7 @@ async fn often_bypassed(id: u64) -> Result<Player, NotFound> {
     select(id).await.ok_or(NotFound)
 }
 
-#[cached(tags = ["player:{id}"], errors = "1m", when = id > 0)]
+#[cached(tags = ["player:{id}"], errors = "1m")]
 async fn remembered_by_id(id: u64) -> Result<Player, NotFound> {
     select(id).await.ok_or(NotFound)
 }
