@@ -15,6 +15,9 @@ extern crate hydracache as hydracache_runtime;
 #[path = "../page/browser.rs"]
 mod browser;
 mod calls;
+#[allow(dead_code, reason = "these tests use some of the items")]
+#[path = "../../../hydracache/tests/actuator/advice/cures.rs"]
+mod cures;
 mod databases;
 #[allow(dead_code, reason = "these tests use some of the items")]
 #[path = "../../../hydracache-cluster/tests/network/nodes.rs"]
@@ -25,6 +28,8 @@ mod rows;
 mod setup;
 mod sharing;
 mod table;
+mod triggers;
+mod writes;
 
 use axum::routing::get;
 use hydracache::actuator::HydraCacheActuator;

@@ -101,7 +101,7 @@ impl Target {
 }
 
 /// Whether a segment of a path names a type: types begin with a capital letter.
-fn is_type(ident: &syn::Ident) -> bool {
+pub(crate) fn is_type(ident: &syn::Ident) -> bool {
     ident.to_string().starts_with(char::is_uppercase)
 }
 

@@ -23,7 +23,7 @@ pub(crate) struct KeyNames {
 #[derive(Debug)]
 struct Function {
     site: &'static CallSite,
-    template: KeyTemplate,
+    template: TagTemplate,
     /// Whether no other function can have the same keys. Computed when it is needed.
     is_unique: OnceLock<bool>,
 }
@@ -32,7 +32,7 @@ impl KeyNames {
     pub(crate) fn new(functions: impl Iterator<Item = &'static CallSite>) -> Self {
         let function = |site: &'static CallSite| Function {
             site,
-            template: KeyTemplate::new(site.key_template()),
+            template: TagTemplate::new(site.key_template()),
             is_unique: OnceLock::new(),
         };
         // Bulk functions share the entries of another function.
@@ -66,7 +66,7 @@ impl KeyNames {
 
     /// The stored keys that a string may refer to: the string itself, and that key of each function.
     pub(crate) fn meant(&self, text: &str) -> Vec<String> {
-        let wanted = KeyTemplate(text.split(':').map(TagTemplate::exact).collect());
+        let wanted = TagTemplate::exact(text);
         // The digest of a long key hides its other segments.
         let is_shortened = head_of(text).is_some();
         let fitting =
@@ -85,27 +85,6 @@ impl KeyNames {
             let mut others = others.filter(|(_, other)| other.site.name() != function.site.name());
             !others.any(|(_, other)| other.template.meets(&function.template))
         })
-    }
-}
-
-/// The segments of a key, with placeholders. A value is always one segment, because a `:` in it is escaped.
-#[derive(Debug)]
-struct KeyTemplate(Vec<TagTemplate>);
-
-impl KeyTemplate {
-    /// Splits a template at each `:` outside braces. One inside them belongs to a placeholder.
-    fn new(written: &str) -> Self {
-        let mut depth = 0;
-        let segments = written.split(|c| {
-            depth += i32::from(c == '{') - i32::from(c == '}');
-            c == ':' && depth == 0
-        });
-        Self(segments.map(TagTemplate::new).collect())
-    }
-
-    /// Whether some key fits both templates.
-    fn meets(&self, other: &Self) -> bool {
-        self.0.len() == other.0.len() && self.0.iter().zip(&other.0).all(|(one, other)| one.meets(other))
     }
 }
 

@@ -59,6 +59,12 @@ impl Problems {
         self.0.lock().retain(|known| known.kind != kind || known.subject != subject);
     }
 
+    /// Forgets one finding, and keeps the others of its subject.
+    pub(crate) fn remove_finding(&self, kind: ProblemKind, subject: &str, finding: Finding) {
+        let withdrawn = Problem::new(kind, subject, finding);
+        self.0.lock().retain(|known| *known != withdrawn);
+    }
+
     pub(crate) fn all(&self) -> Vec<Problem> {
         self.0.lock().clone()
     }

@@ -11,6 +11,7 @@ mod elsewhere;
 mod events;
 mod explain;
 mod limits;
+mod links;
 mod memoized;
 mod metrics;
 mod nested_and_audit;

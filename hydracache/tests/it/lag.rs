@@ -274,7 +274,8 @@ fn the_audit_suggests_a_lag_and_respects_one() {
         let message =
             catch_unwind(AssertUnwindSafe(|| lacks_lag(db))).unwrap_err().downcast::<String>().unwrap();
         assert!(
-            message.contains("cure: it was loaded 100.0ms after") && message.contains("add `lag = \"2s\"`"),
+            message.contains("otherwise: it was loaded 100.0ms after")
+                && message.ends_with("add `lag = \"2s\"`"),
             "{message}"
         );
     });

@@ -110,6 +110,7 @@ pub mod invalidates {
     pub mod shapes_of_functions;
     pub mod targets_and_tags;
     pub mod targets_of_all_kinds;
+    pub mod targets_outside_statics;
 }
 
 pub mod key_segment {

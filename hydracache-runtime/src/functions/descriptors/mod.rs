@@ -7,9 +7,11 @@
 //! | `function_state.rs` | what a runtime knows of such a function |
 //! | `invalidator.rs` | the descriptor of `#[invalidates]` and `#[cache_put]` |
 //! | `module_defaults.rs` | the descriptor of `cached_defaults!` |
-//! | `tag_template.rs` | tags as attributes state them, such as `user:{id}` |
+//! | `tag_template.rs` | templates such as `user:{id}`, and whether two can give the same tag |
+//! | `declared_tag.rs` | a tag of an attribute: a template, or code that computes tags |
 
 pub(crate) mod call_site;
+pub(crate) mod declared_tag;
 pub(crate) mod function_state;
 pub(crate) mod invalidator;
 pub(crate) mod module_defaults;

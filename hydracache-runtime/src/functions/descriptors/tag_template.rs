@@ -1,12 +1,23 @@
-//! Tags as they are written in attributes: text with placeholders, such as `user:{id}`.
-//!
-//! They tell whether a tag that a function invalidates exists at all.
+//! Templates of tags and keys, such as `user:{id}`, and the one way to compare them.
 
-/// A character, or any string.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Piece {
     Char(char),
+    /// A placeholder. It fills at most one segment, because a `:` in its value is escaped.
+    Value,
+    /// Any string.
     Any,
+}
+
+/// Whether two templates can give the same tag, from the least to the most likely.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Overlap {
+    No,
+    /// As `page:{url}` and `page:https://{host}` do, because a tag also matches its unescaped form.
+    IfValueHasColon,
+    /// One of the tags is known only at run time.
+    Unknown,
+    Yes,
 }
 
 /// A tag with placeholders.
@@ -26,7 +37,7 @@ impl TagTemplate {
                 }
                 '{' => {
                     skip_to_closing_brace(&mut characters);
-                    pieces.push(Piece::Any);
+                    pieces.push(Piece::Value);
                 }
                 _ => pieces.push(Piece::Char(character)),
             }
@@ -44,40 +55,83 @@ impl TagTemplate {
         Self(text.chars().map(Piece::Char).chain([Piece::Any]).collect())
     }
 
-    /// The templates of a tag as the registry shows it. An expression or a closure is shown in braces: it can
-    /// create any tag, and probably those whose literals it contains. The whole tag always comes first.
-    pub(crate) fn all_of(written: &str) -> Vec<Self> {
-        let whole = Self::new(written);
-        if !whole.is_unknown() {
-            return vec![whole];
-        }
-        // Every second part between quotes is the inside of a string literal.
-        let literals = written.split('"').skip(1).step_by(2).filter(|text| !text.is_empty()).map(Self::new);
-        [whole].into_iter().chain(literals).collect()
+    /// The tag of one row, such as `user:{id}`.
+    pub(crate) fn row_of(entity: &str) -> Self {
+        Self::new(&format!("{entity}:{{}}"))
     }
 
-    /// Whether nothing is known about the tag, because an expression or a closure creates it.
+    /// Whether nothing is known about the tag before a call.
     pub(crate) fn is_unknown(&self) -> bool {
-        self.0 == [Piece::Any]
+        matches!(self.0[..], [Piece::Value | Piece::Any])
     }
 
-    /// The number of characters outside its placeholders.
-    pub(crate) fn known_characters(&self) -> usize {
-        self.0.iter().filter(|piece| **piece != Piece::Any).count()
+    /// Whether it was made by [`starting_with`](Self::starting_with).
+    pub(crate) fn is_prefix(&self) -> bool {
+        self.0.last() == Some(&Piece::Any)
     }
 
-    /// Whether some tag fits both templates.
+    pub(crate) fn ends_with_placeholder(&self) -> bool {
+        self.0.last() == Some(&Piece::Value)
+    }
+
+    /// The text outside the placeholders: `user::orders` for `user:{id}:orders`.
+    pub(crate) fn fixed_text(&self) -> String {
+        self.0
+            .iter()
+            .filter_map(|piece| if let Piece::Char(one) = piece { Some(one) } else { None })
+            .collect()
+    }
+
+    /// Whether both templates can give the same text, with each placeholder inside one segment.
     pub(crate) fn meets(&self, other: &Self) -> bool {
-        // `reached[at]`: the part of `self` that was read so far can be equal to the first `at` pieces of
-        // `other`.
+        self.intersects(other, false)
+    }
+
+    /// The likeliest overlap with any of `others`.
+    pub(crate) fn overlap(&self, others: &[Self]) -> Overlap {
+        let mut best = Overlap::No;
+        for other in others {
+            if self.is_unknown() || other.is_unknown() {
+                best = Overlap::Unknown;
+            } else if self.meets(other) {
+                return Overlap::Yes;
+            } else if self.intersects(other, true) {
+                best = best.max(Overlap::IfValueHasColon);
+            }
+        }
+        best
+    }
+
+    fn intersects(&self, other: &Self, values_have_colons: bool) -> bool {
+        // A wildcard can end anywhere. A character is passed if the other side has a wildcard that takes it.
+        let can_pass = |piece: Piece, opposite: Option<&Piece>| match (piece, opposite) {
+            (Piece::Value | Piece::Any, _) | (_, Some(Piece::Any)) => true,
+            (Piece::Char(character), Some(Piece::Value)) => character != ':' || values_have_colons,
+            _ => false,
+        };
+        // `reached[at]`: the first `own` pieces of `self` can equal the first `at` pieces of `other`.
         let mut reached = vec![false; other.0.len() + 1];
         reached[0] = true;
-        skip_placeholders(&mut reached, &other.0);
-        for piece in &self.0 {
-            reached = advance(&reached, *piece, &other.0);
+        for own in 0..=self.0.len() {
+            for (at, theirs) in other.0.iter().enumerate() {
+                reached[at + 1] |= reached[at] && can_pass(*theirs, self.0.get(own));
+            }
+            let Some(&piece) = self.0.get(own) else { break };
+            for at in (0..reached.len()).rev() {
+                let both_advance = at > 0 && reached[at - 1] && other.0[at - 1] == piece;
+                reached[at] = both_advance || (reached[at] && can_pass(piece, other.0.get(at)));
+            }
+            if !reached.contains(&true) {
+                return false;
+            }
         }
         reached[other.0.len()]
     }
+}
+
+/// The contents of the placeholders of a template: `user.id` for `user:{user.id}`.
+pub(crate) fn placeholders(template: &str) -> impl Iterator<Item = &str> {
+    template.split('{').skip(1).filter_map(|part| part.split('}').next())
 }
 
 /// Reads the rest of a placeholder. An expression in it may have braces of its own.
@@ -89,43 +143,6 @@ fn skip_to_closing_brace(characters: &mut impl Iterator<Item = char>) {
             '}' if depth == 1 => return,
             '}' => depth -= 1,
             _ => {}
-        }
-    }
-}
-
-/// One step of [`TagTemplate::meets`]: the positions in `theirs` that are reached after one more `piece`.
-fn advance(reached: &[bool], piece: Piece, theirs: &[Piece]) -> Vec<bool> {
-    let mut next = vec![false; reached.len()];
-    match piece {
-        // A placeholder stands for any number of their pieces, so it reaches all later positions.
-        Piece::Any => {
-            if let Some(first) = reached.iter().position(|is_reached| *is_reached) {
-                next[first..].fill(true);
-            }
-        }
-        Piece::Char(character) => {
-            for (at, their_piece) in theirs.iter().enumerate() {
-                if !reached[at] {
-                    continue;
-                }
-                match their_piece {
-                    // Their placeholder takes the character, and may take more.
-                    Piece::Any => next[at] = true,
-                    Piece::Char(same) if *same == character => next[at + 1] = true,
-                    Piece::Char(_) => {}
-                }
-            }
-        }
-    }
-    skip_placeholders(&mut next, theirs);
-    next
-}
-
-/// Marks the position after each reached placeholder as reached too, because a placeholder can end anywhere.
-fn skip_placeholders(reached: &mut [bool], pieces: &[Piece]) {
-    for (at, piece) in pieces.iter().enumerate() {
-        if reached[at] && *piece == Piece::Any {
-            reached[at + 1] = true;
         }
     }
 }
@@ -159,10 +176,15 @@ mod tests {
     }
 
     #[test]
-    fn a_tag_of_an_expression_is_unknown() {
-        assert!(TagTemplate::new("{user.tag()}").is_unknown());
-        assert!(!TagTemplate::new("user:{id}").is_unknown());
-        let of_closure = TagTemplate::all_of("{| user | [format! (\"team:{}\", user.team), \"users\"]}");
-        assert_eq!(of_closure, ["{}", "team:{}", "users"].map(TagTemplate::new));
+    fn uncertain_overlaps_are_told_apart() {
+        for (one, other, expected) in [
+            ("user:{id}:{section}", "user:{id}:orders", Overlap::Yes),
+            ("{user.tag()}", "user:{id}", Overlap::Unknown),
+            ("user:{id}", "user:{id}:orders", Overlap::IfValueHasColon),
+            ("user:{id}:order", "user:{id}:orders", Overlap::No),
+        ] {
+            assert_eq!(TagTemplate::new(one).overlap(&[TagTemplate::new(other)]), expected, "{one}");
+            assert_eq!(TagTemplate::new(other).overlap(&[TagTemplate::new(one)]), expected, "{one}");
+        }
     }
 }

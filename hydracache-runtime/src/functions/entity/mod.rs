@@ -180,7 +180,7 @@ pub struct EntityDescriptor {
     pub(super) facts: EntityFacts,
     /// The checks at the start. All descriptors point to the same function here and in `check_value`, so that
     /// a program without entities does not link those checks.
-    pub(super) check_writes: fn(&Problems),
+    pub(super) check_writes: fn(&Problems, &[String]),
     /// Takes the position of a function in the registry, and the entry of one of its values.
     pub(super) check_value: fn(usize, &Arc<Entry>),
 }

@@ -32,10 +32,16 @@ impl Reach {
         }
         // A function without arguments has one entry, so no narrower tag could spare any.
         let has_arguments = site.key_template().contains('{') || by.ended.are_several_for_each_write();
+        // A trigger also invalidates the collection, and so each list of its rows, however narrow its tag is.
+        let can_narrow = |entity: &EntityDescriptor| {
+            let has_collection =
+                site.entity().is_some_and(|own| own.name == entity.entity() && own.collection.is_some());
+            has_arguments && !(by.is_trigger() && has_collection)
+        };
         let of_row =
             entity_where(|entity| by.target.split_once(':').is_some_and(|(name, _)| name == entity.entity()));
         if let Some(entity) = of_row {
-            let ends_other_rows = has_arguments && by.ended.are_mostly_of_other_rows();
+            let ends_other_rows = can_narrow(entity) && by.ended.are_mostly_of_other_rows();
             return if ends_other_rows { Self::any_row(entity, site) } else { exact };
         }
         let of_collection = entity_where(|entity| {
@@ -43,7 +49,7 @@ impl Reach {
                 && site.entity().is_some_and(|own| own.name == entity.entity())
         });
         if let Some(entity) = of_collection {
-            return if has_arguments { Self::any_row(entity, site) } else { exact };
+            return if can_narrow(entity) { Self::any_row(entity, site) } else { exact };
         }
         // The tag belongs to no entity. With a `:`, it probably contains an id.
         if by.target.contains(':') && !by.ended.are_several_for_each_write() {
@@ -67,19 +73,26 @@ impl Reach {
 
     pub(super) fn cure(self, by: &InvalidatedBy) -> String {
         let InvalidatedBy { function, target, file, line, .. } = by;
-        let invalidates = format!("{function} invalidates `{target}` each time ({file}:{line})");
+        let place = if by.is_trigger() { String::new() } else { format!(" ({file}:{line})") };
+        let invalidates = format!("{function} invalidates `{target}` each time{place}");
         match self {
             Self::Exact { has_entities: false } => format!(
                 "{invalidates}, before most entries are read again. If the value may be a little old, give it a `ttl` and \
                  no invalidation"
             ),
-            Self::Exact { has_entities: true } => format!(
-                "{invalidates}, before most entries are read again. Each such write can change them, so `#[cached]` saves \
-                 little here"
+            Self::Exact { has_entities: true } if by.is_trigger() => format!(
+                "{invalidates}, before most entries are read again. If the writes change columns that no cached value \
+                 depends on, list those in `ignore_columns`"
             ),
-            Self::AnyRow { entity, narrower } => format!("{invalidates}. {}", narrowing(entity, narrower)),
+            Self::Exact { has_entities: true } => format!(
+                "{invalidates}, before most entries are read again. If only some of these writes change the value, use a \
+                 tag that only those invalidate"
+            ),
+            Self::AnyRow { entity, narrower } => {
+                format!("{invalidates}. {}", narrowing(by, entity, narrower))
+            }
             Self::SharedTag => format!(
-                "{function} clears the tag `{target}` each time ({file}:{line}). A narrower tag would keep the entries \
+                "{function} clears the tag `{target}` each time{place}. A narrower tag would keep the entries \
                  that it does not change"
             ),
             Self::Function => invalidates,
@@ -96,7 +109,7 @@ fn entity_where(is_wanted: impl Fn(&EntityDescriptor) -> bool) -> Option<&'stati
 }
 
 /// The advice for a function whose entries all end at the write of any row.
-fn narrowing(entity: &EntityDescriptor, narrower: Option<&str>) -> String {
+fn narrowing(by: &InvalidatedBy, entity: &EntityDescriptor, narrower: Option<&str>) -> String {
     let name = entity.entity();
     let advice = match narrower {
         Some(tag) => format!("If each depends only on rows with one such tag, state `{tag}` instead"),
@@ -104,6 +117,11 @@ fn narrowing(entity: &EntityDescriptor, narrower: Option<&str>) -> String {
             "If each depends only on the rows of one parent, state a tag of that parent instead".to_owned()
         }
     };
+    if by.is_trigger() {
+        return format!(
+            "The write of any `{name}` ends all entries. {advice}, and add it to the triggers with `with_tag`"
+        );
+    }
     let not_all = entity.collection().map(|all| format!(", but not `{all}`")).unwrap_or_default();
     format!(
         "The write of any `{name}` ends all entries. {advice}. With that narrower tag, each write of a row must name its \

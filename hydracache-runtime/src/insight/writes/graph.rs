@@ -3,10 +3,8 @@
 
 use serde::Serialize;
 
-use super::authors::name_of;
-use crate::functions::descriptors::call_site::CallSite;
+use super::authors::{name_of, scope_name};
 use crate::functions::descriptors::invalidator::Invalidator;
-use crate::functions::descriptors::tag_template::TagTemplate;
 use crate::functions::entity::EntityDescriptor;
 use crate::functions::registry::loader::loaders;
 use crate::functions::submitted;
@@ -50,24 +48,19 @@ pub struct LoaderReport {
     version: u32,
 }
 
-/// How an attribute names the entries of a function.
-#[derive(Clone, Copy)]
-pub(super) struct Link {
-    pub(super) through: &'static str,
-    pub(super) scope: &'static str,
-}
-
 impl Insight {
     /// All connections between writes and reads.
     pub fn graph(&self) -> Vec<Edge> {
+        let sites = self.subjects.iter().filter_map(|subject| subject.site());
+        let reads: Vec<_> = sites.map(|site| (site, site.carried_tags())).collect();
         let mut edges = Vec::new();
         for writer in submitted::invalidators() {
-            for site in self.subjects.iter().filter_map(|subject| subject.site()) {
-                edges.extend(links(writer, site).map(|Link { through, scope }| Edge {
+            for (site, tags) in &reads {
+                edges.extend(writer.links(site, tags).iter().map(|link| Edge {
                     write: name_of(writer),
                     read: site.name(),
-                    through,
-                    scope,
+                    through: link.through,
+                    scope: scope_name(link.scope),
                     file: writer.file(),
                     line: writer.line(),
                 }));
@@ -109,20 +102,4 @@ impl Insight {
             .map(|loader| LoaderReport { name: loader.name(), version: loader.version() })
             .collect()
     }
-}
-
-/// How the attribute of a write names entries of a function.
-pub(super) fn links(writer: &'static Invalidator, site: &'static CallSite) -> impl Iterator<Item = Link> {
-    let targets = writer.targets().iter().filter(move |target| submitted::means(writer, target, site));
-    let targets = targets.map(|target| {
-        let scope = if target.starts_with("all(") { "function" } else { "key" };
-        Link { through: target, scope }
-    });
-    // An unknown tag could be any tag, so it would link every write to every function.
-    let carried: Vec<_> = site.carried_tags().into_iter().filter(|tag| !tag.is_unknown()).collect();
-    let tags = writer.tags().iter().filter(move |tag| {
-        let tag = TagTemplate::new(tag);
-        !tag.is_unknown() && carried.iter().any(|carried| carried.meets(&tag))
-    });
-    targets.chain(tags.map(|tag| Link { through: tag, scope: "tag" }))
 }

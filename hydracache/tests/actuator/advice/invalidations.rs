@@ -91,3 +91,15 @@ async fn the_list_of_all_rows_cannot_be_narrowed() {
     let cure = &cures["invalidated_often"];
     assert!(!cure.contains("narrower") && !cure.contains("payer:"), "{cure}");
 }
+
+#[tokio::test]
+async fn a_list_that_few_writes_change_is_cured_by_a_tag_of_those() {
+    #[cached(tags = ["overdue"])]
+    fn overdue() -> Vec<Bill> {
+        vec![Bill { id: 0, payer: 0 }]
+    }
+
+    let before = advice(local(), async |round, _| (whole_list(), save(round + 1))).await;
+    let after = advice(local(), async |round, _| (overdue(), save(round + 1))).await;
+    assert_cured("invalidated_often", "a tag that only those invalidate", [&before, &after]);
+}

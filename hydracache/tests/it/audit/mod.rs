@@ -4,6 +4,7 @@ mod after_writes;
 mod effects;
 mod errors;
 mod habits;
+mod links;
 mod production;
 mod race;
 mod views;

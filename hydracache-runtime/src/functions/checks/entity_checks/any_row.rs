@@ -1,32 +1,48 @@
 //! Tags such as `usr:*` that reach less than their author expects.
 
-use super::{report, writes};
+use super::report;
 use crate::engine::collection_of_any_row;
 use crate::functions::descriptors::call_site::CallSite;
-use crate::functions::descriptors::tag_template::TagTemplate;
+use crate::functions::descriptors::tag_template::{Overlap, TagTemplate};
 use crate::functions::entity::EntityDescriptor;
+use crate::functions::links::writes;
 use crate::functions::submitted;
 use crate::functions::suggestion::did_you_mean;
 use crate::problem::{Finding, ProblemKind, Problems, finding};
 
-/// Reports each function with a tag such as `usr:*` whose name is probably misspelled.
-pub(super) fn check_reads(problems: &Problems) {
-    let entities = submitted::entities();
-    for site in submitted::functions() {
-        for name in site.entities_of_any_row() {
-            if let Some(finding) = misspelled(site, name, &entities) {
-                report(problems, ProblemKind::UnknownTag, site.name(), &finding);
-            }
+/// Reports each function with a tag such as `usr:*` whose name is probably misspelled. `manual` are the tags
+/// of code without attributes.
+pub(super) fn check_reads(problems: &Problems, manual: &[String]) {
+    for (site, name, finding) in suspects() {
+        if !manual.iter().any(|tag| may_be_row_of(name, tag)) {
+            report(problems, ProblemKind::UnknownTag, site.name(), &finding);
         }
     }
+}
+
+/// Withdraws those reports for the tags that triggers invalidate, which only a running feed knows.
+pub(in crate::functions) fn accept_triggers(problems: &Problems, tags: &[&str]) {
+    for (site, name, finding) in suspects() {
+        if tags.iter().any(|tag| may_be_row_of(name, tag)) {
+            problems.remove_finding(ProblemKind::UnknownTag, site.name(), finding);
+        }
+    }
+}
+
+/// Each function and name that the attributes alone make look misspelled.
+fn suspects() -> impl Iterator<Item = (&'static CallSite, &'static str, Finding)> {
+    submitted::functions().iter().flat_map(|&site| {
+        let names = site.entities_of_any_row().into_iter();
+        names.filter_map(move |name| Some((site, name, misspelled(site, name)?)))
+    })
 }
 
 /// Reports each write with a tag such as `user:*` that reaches nothing.
 ///
 /// On a write, `user:*` reaches the tag of a single user only through the collection of a derived entity.
-pub(super) fn check_writes(problems: &Problems) {
+pub(in crate::functions) fn check_writes(problems: &Problems) {
     for write in writes() {
-        for tag in write.tags() {
+        for tag in write.tags().map(|tag| tag.written) {
             let Some(name) = tag.strip_suffix(":*") else { continue };
             if collection_of_any_row(tag).is_none() && is_only_on_single_rows(name) {
                 let write = write.first_attribute();
@@ -52,20 +68,24 @@ fn is_only_on_single_rows(name: &str) -> bool {
 /// Whether a function returns the entity `name`, or states a tag such as `name:{id}`.
 fn has_tag_of_row(site: &CallSite, name: &str) -> bool {
     site.entity().is_some_and(|own| own.name == name)
-        || site.stated_tags().any(|tag| tag.strip_prefix(name).is_some_and(|rest| rest.starts_with(":{")))
+        || site.tag_templates().iter().any(|tag| tag.starts_with(&format!("{name}:{{")))
 }
 
 /// Describes a name that no write has, and that resembles a derived entity or its collection.
-fn misspelled(site: &CallSite, name: &str, entities: &[&EntityDescriptor]) -> Option<Finding> {
+fn misspelled(site: &CallSite, name: &str) -> Option<Finding> {
+    let entities = submitted::entities();
     let rows = [TagTemplate::starting_with(&format!("{name}:"))];
-    let is_known = entities.iter().any(|entity| entity.entity() == name || has_tag(entity, &rows[0]));
-    if is_known || writes().any(|write| write.may_name(&rows)) {
+    let is_known = entities
+        .iter()
+        .any(|entity| entity.entity() == name || entity.tags().iter().any(|tag| may_be_row_of(name, tag)));
+    if is_known || writes().any(|write| write.may_invalidate_tag(&rows)) {
         return None;
     }
     let meant = entities.iter().find(|entity| resembles(name, entity))?.entity();
     Some(finding!(
         "{site} states `{name}:*`, but no entity and no annotated write has that name",
-        fix = "write `{meant}:*`"
+        fix = "write `{meant}:*`. If a trigger or code without attributes invalidates such tags, add \
+               `.expect_tag(\"{name}:*\")` to the runtime builder"
     ))
 }
 
@@ -74,7 +94,7 @@ fn resembles(name: &str, entity: &EntityDescriptor) -> bool {
     entity.collection() == Some(name) || did_you_mean(name, [entity.entity()].into_iter()).is_some()
 }
 
-/// Whether an additional tag of the entity, such as `team:{team}`, fits `wanted`.
-fn has_tag(entity: &EntityDescriptor, wanted: &TagTemplate) -> bool {
-    entity.tags().iter().any(|tag| TagTemplate::new(tag).meets(wanted))
+/// Whether a template may give a tag that invalidates `name:*`.
+fn may_be_row_of(name: &str, template: &str) -> bool {
+    TagTemplate::new(template).overlap(&[TagTemplate::starting_with(&format!("{name}:"))]) != Overlap::No
 }

@@ -1,0 +1,68 @@
+//! Writes such as `seat:{hall}:{number}` or `user:{tenant}:{id}`. The id of a row is one segment of its tag,
+//! so they miss the row.
+
+use crate::functions::descriptors::declared_tag::DeclaredTag;
+use crate::functions::descriptors::tag_template::{Overlap, placeholders};
+use crate::functions::entity::EntityDescriptor;
+use crate::functions::links::Write;
+use crate::functions::submitted;
+use crate::problem::{Finding, finding};
+
+/// Describes such a write, if it misses a function whose values contain the row.
+pub(super) fn misses_its_row(write: Write, entity: &EntityDescriptor) -> Option<Finding> {
+    let name = entity.entity();
+    let (tag, working) = write.tags().find_map(|tag| Some((tag.written, working_form(tag, entity)?)))?;
+    let missed = submitted::functions().iter().find(|site| {
+        let carried = site.carried_tags();
+        site.contains_rows_of(name)
+            && !site.shares_entries()
+            && write.target_for(site).is_none()
+            && write.tags().all(|tag| tag.invalidates(&carried) <= Overlap::IfValueHasColon)
+    })?;
+    let write = write.first_attribute();
+    Some(finding!(
+        "{write} invalidates `{tag}`, which is not the tag of a `{name}` row, so it misses {missed}",
+        fix = "add {working}"
+    ))
+}
+
+/// How to invalidate the row that `tag` seems to be meant for. Only the names of its placeholders tell such a
+/// tag from a deliberate `user:{id}:{section}`.
+fn working_form(tag: DeclaredTag, entity: &EntityDescriptor) -> Option<String> {
+    if tag.is_computed {
+        return None;
+    }
+    let name = entity.entity();
+    let values: Vec<_> = placeholders(tag.written).collect();
+    let [first, .., last] = values[..] else { return None };
+    if is_id(first, entity) {
+        return None;
+    }
+    let fixed = tag.template().fixed_text();
+    let has_only_values = fixed == format!("{name}{}", ":".repeat(values.len()));
+    let id_type = entity.id_type();
+    if has_only_values && id_type.starts_with('(') && id_type.split(',').count() == values.len() {
+        // `Tag::entity` would work too, but a computed tag hides the write from the other checks.
+        let parts = values.join(", &");
+        return Some(format!("`for id in [(&{parts})] {{ tags = [\"{name}:{{id}}\"] }}` to the attribute"));
+    }
+    let has_tenant = first.contains(entity.tenant_field().unwrap_or("tenant"));
+    let is_row_after_prefix = if has_only_values {
+        // A `String` id may itself be `acme:7`, which the tag does match.
+        has_tenant || id_type != "String"
+    } else {
+        has_tenant && fixed.ends_with(&format!(":{name}:"))
+    };
+    if is_row_after_prefix && is_id(last, entity) {
+        Some(format!("`{name}:{{{last}}}` to the tags of the write"))
+    } else {
+        None
+    }
+}
+
+/// Whether a placeholder is named like the id of a user: `id`, `user`, `user_id`, `user.id` or `result.id`.
+fn is_id(value: &str, entity: &EntityDescriptor) -> bool {
+    let field = value.strip_prefix(entity.entity()).or(value.strip_prefix("result")).unwrap_or(value);
+    let field = field.trim_start_matches(['.', '_']);
+    matches!(field, "" | "id") || entity.id_field() == Some(field)
+}
