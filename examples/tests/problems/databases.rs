@@ -2,7 +2,7 @@
 
 use hydracache::prelude::*;
 use hydracache_db::DbCache;
-use hydracache_db::outbox::{self, OutboxFollower};
+use hydracache_db::outbox::{self, OutboxFollower, OutboxRelay};
 use hydracache_db::postgres::{Triggers, triggers};
 use hydracache_db::sqlite::SqliteFeed;
 use sqlx::sqlite::SqliteConnectOptions;
@@ -153,28 +153,71 @@ pub(crate) fn postgres() -> Option<String> {
     url
 }
 
-/// This cure needs no restart.
-pub(crate) async fn missing_triggers(cured: bool) -> Runtime {
-    let (runtime, name) = (installed(local()), format!("problems_{}", fastrand::u64(..)));
+/// Runs `scenario` on a new database with an outbox and the table `items`.
+async fn on_postgres(scenario: impl AsyncFnOnce(&Runtime, sqlx::PgPool)) -> Runtime {
+    let runtime = installed(local());
+    let name = format!("problems_{}", fastrand::u64(..));
     let options: sqlx::postgres::PgConnectOptions = postgres().unwrap().parse().unwrap();
     let mut admin = sqlx::PgConnection::connect_with(&options).await.unwrap();
     admin.execute(sqlx::AssertSqlSafe(format!("create database {name}"))).await.unwrap();
     let pool = sqlx::PgPool::connect_with(options.database(&name)).await.unwrap();
     pool.execute(CREATE).await.unwrap();
     outbox::migrate(&pool).await.unwrap();
-    hydracache_db::postgres::install_triggers::<Item>(&pool).await.unwrap();
-    pool.execute("alter table items disable trigger user").await.unwrap();
-    let follower =
-        OutboxFollower::new(pool.clone()).apply_to_cache(runtime.default_cache()).start().await.unwrap();
-    follower.caught_up().await.unwrap();
-    assert!(runtime.problems().concat().contains("lacks its triggers"));
-    if cured {
-        pool.execute("alter table items enable trigger user").await.unwrap();
-        follower.caught_up().await.unwrap();
-    }
-    follower.stop().await;
+    scenario(&runtime, pool).await;
     admin.execute(sqlx::AssertSqlSafe(format!("drop database {name} with (force)"))).await.unwrap();
     runtime
+}
+
+async fn follow(runtime: &Runtime, pool: &sqlx::PgPool) -> outbox::FollowerHandle {
+    OutboxFollower::new(pool.clone()).apply_to_cache(runtime.default_cache()).start().await.unwrap()
+}
+
+/// This cure needs no restart.
+pub(crate) async fn missing_triggers(cured: bool) -> Runtime {
+    on_postgres(async |runtime, pool| {
+        hydracache_db::postgres::install_triggers::<Item>(&pool).await.unwrap();
+        pool.execute("alter table items disable trigger user").await.unwrap();
+        let follower = follow(runtime, &pool).await;
+        follower.caught_up().await.unwrap();
+        assert!(runtime.problems().concat().contains("lacks its triggers"));
+        if cured {
+            pool.execute("alter table items enable trigger user").await.unwrap();
+            follower.caught_up().await.unwrap();
+        }
+        follower.stop().await;
+    })
+    .await
+}
+
+pub(crate) async fn hidden_outbox(cured: bool) -> Runtime {
+    on_postgres(async |runtime, pool| {
+        // A predefined role, because a new one would outlive the database.
+        pool.execute("grant all on all tables in schema public to pg_monitor").await.unwrap();
+        pool.execute("alter table hydracache_outbox enable row level security").await.unwrap();
+        if cured {
+            let policy = "create policy app on hydracache_outbox for select to pg_monitor using (true)";
+            pool.execute(policy).await.unwrap();
+        }
+        let options = (*pool.connect_options()).clone().options([("role", "pg_monitor")]);
+        let relay = OutboxRelay::new(sqlx::PgPool::connect_lazy_with(options));
+        relay.publish_for_cache(runtime.default_cache()).run_once().await.unwrap();
+    })
+    .await
+}
+
+pub(crate) async fn feed_flushes(cured: bool) -> Runtime {
+    on_postgres(async |runtime, pool| {
+        let limit = if cured { 10 } else { 2 };
+        pool.execute("insert into items values (2), (3)").await.unwrap();
+        triggers::<Item>().unwrap().row_limit(limit).install(&pool).await.unwrap();
+        let follower = follow(runtime, &pool).await;
+        for _ in 0..10 {
+            pool.execute("update items set id = id").await.unwrap();
+            follower.caught_up().await.unwrap();
+        }
+        follower.stop().await;
+    })
+    .await
 }
 
 #[derive(Clone, HydraCacheEntity)]
@@ -187,21 +230,15 @@ struct Verse {
 
 /// Runs `read` beside a follower of these triggers.
 async fn followed(triggers: Triggers, read: fn() -> u8) -> Runtime {
-    let runtime = installed(local());
-    let name = format!("problems_{}", fastrand::u64(..));
-    let options: sqlx::postgres::PgConnectOptions = postgres().unwrap().parse().unwrap();
-    let mut admin = sqlx::PgConnection::connect_with(&options).await.unwrap();
-    admin.execute(sqlx::AssertSqlSafe(format!("create database {name}"))).await.unwrap();
-    let pool = sqlx::PgPool::connect_with(options.database(&name)).await.unwrap();
-    pool.execute("create table verses (id bigint, poem_id bigint)").await.unwrap();
-    outbox::migrate(&pool).await.unwrap();
-    triggers.install(&pool).await.unwrap();
-    let follower = OutboxFollower::new(pool).apply_to_cache(runtime.default_cache()).start().await.unwrap();
-    read();
-    follower.caught_up().await.unwrap();
-    follower.stop().await;
-    admin.execute(sqlx::AssertSqlSafe(format!("drop database {name} with (force)"))).await.unwrap();
-    runtime
+    on_postgres(async |runtime, pool| {
+        pool.execute("create table verses (id bigint, poem_id bigint)").await.unwrap();
+        triggers.install(&pool).await.unwrap();
+        let follower = follow(runtime, &pool).await;
+        read();
+        follower.caught_up().await.unwrap();
+        follower.stop().await;
+    })
+    .await
 }
 
 pub(crate) async fn feed_misses_tag(cured: bool) -> Runtime {

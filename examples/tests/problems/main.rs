@@ -96,8 +96,10 @@ async fn assert_shown(browser: &Browser, warnings: &[&Value]) {
 
 #[tokio::test]
 async fn each_problem_reaches_each_place_and_is_cured() {
-    let needs_postgres =
-        |row: &Row| ["MissingTriggers", "FeedMissesTag", "FeedMissesFunction"].contains(&row.kind);
+    let needs_postgres = |row: &Row| {
+        ["MissingTriggers", "FeedMissesTag", "FeedMissesFunction", "HiddenOutbox", "FeedFlushes"]
+            .contains(&row.kind)
+    };
     let rows: Vec<_> =
         ROWS.iter().filter(|row| !needs_postgres(row) || databases::postgres().is_some()).collect();
     let mut warnings = Vec::new();
