@@ -28,8 +28,8 @@ fn a_full_server_recovers_when_its_keys_have_expired() {
             let used: u64 = server.info("used_memory").parse().unwrap();
             server.set("maxmemory", &(used + 700_000).to_string());
             // The names alone need more memory than the server has.
-            for batch in 0..150 {
-                let tags = (0..4).map(|id| format!("parcel:{batch}:{id:x<900}"));
+            for batch in 0..100 {
+                let tags = (0..40).map(|id| format!("parcel:{batch}:{id:x<200}"));
                 try_join_all(tags.map(|tag| writer.cache.invalidate_tag(tag))).await.unwrap();
             }
             assert!(server.command(&["INFO", "errorstats"]).contains("OOM"));
