@@ -418,6 +418,13 @@ impl History {
         }
         block_on(join(join_all(writes), join_all(reads)));
         self.nodes.deliver();
+        // Redis reports only the names that a process has read, and a bypassed call reads none. So its caller
+        // is promised to be fresh after one lease or a `catch_up`, not after a report.
+        if self.place == Place::Redis && QUERIES[self.query].name == "often_bypassed" {
+            for node in [&self.nodes.near, &self.nodes.far] {
+                block_on(node.catch_up()).unwrap();
+            }
+        }
         written
     }
 
