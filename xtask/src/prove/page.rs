@@ -22,12 +22,12 @@ pub(super) fn text(plan: Plan, tallies: &[Tally]) -> String {
 
 ## Counts
 
-Measured in a {profile} build on {OS} ({ARCH}) with {cores} cores.
+Measured with version {version}, in a {profile} build on {OS} ({ARCH}) with {cores} cores.
 
 | race | reads | stale | runs | failed runs | time |
 |---|--:|--:|--:|--:|--:|
 {counts}
-## Beside a silent node
+## While a node is silent
 
 The race of the cluster also lets the source of one node hang for 7 s, and cuts it off in one direction for 7 s.
 Each of the three nodes has four readers.
@@ -66,6 +66,7 @@ For a single race, start them with `cargo xtask servers`.
         runs = total.runs,
         longest = grouped(total.longest_healthy_read_ms),
         most_loads = total.most_loads,
+        version = env!("CARGO_PKG_VERSION"),
         profile = if plan.is_debug { "debug" } else { "release" },
         cores = std::thread::available_parallelism().map_or(1, NonZero::get),
         counts = lines(counts),
@@ -107,6 +108,7 @@ mod tests {
             "8 of 2,004,060 racing reads were stale, and 2 of 4 runs failed",
             "| engine | 1,002,030 | 4 | 2 | 1 | 0 s |",
             "cargo xtask prove 5 --debug",
+            concat!("with version ", env!("CARGO_PKG_VERSION")),
         ] {
             assert!(page.contains(part), "{page}");
         }

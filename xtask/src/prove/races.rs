@@ -20,7 +20,7 @@ impl Race {
 pub(super) const RACES: &[Race] = &[
     Race {
         name: "engine",
-        promise: "No read returns the old value after an invalidation has returned.",
+        promise: "No read returns a stale value after an invalidation has returned.",
         how: "Threads load, refresh and abandon loads, while others put and invalidate keys and tags.",
         program: "concurrency",
         filter: "staleness::",
@@ -28,7 +28,7 @@ pub(super) const RACES: &[Race] = &[
     },
     Race {
         name: "nested calls",
-        promise: "An invalidation also ends each value that was made of the old one.",
+        promise: "An invalidation also applies to each value computed from the stale one.",
         how: "Threads read three levels of cached functions, while the lowest is invalidated.",
         program: "it",
         filter: "nested::race::",
@@ -52,7 +52,7 @@ pub(super) const RACES: &[Race] = &[
     },
     Race {
         name: "second tier",
-        promise: "No cache returns the old value after Redis has reported its invalidation.",
+        promise: "No cache returns a stale value after Redis has reported its invalidation.",
         how: "Four caches share a Redis, from which random keys are deleted.",
         program: "redis",
         filter: "race::reads_with",
@@ -60,7 +60,7 @@ pub(super) const RACES: &[Race] = &[
     },
     Race {
         name: "second tier, full server",
-        promise: "No cache returns the old value later than one lease after its invalidation.",
+        promise: "No cache returns a stale value later than one lease after its invalidation.",
         how: "The server has a replica, and too little memory for the values and their markers.",
         program: "redis",
         filter: "pressure_race::with_a_replica",
@@ -68,7 +68,7 @@ pub(super) const RACES: &[Race] = &[
     },
     Race {
         name: "second tier, nested calls",
-        promise: "Outer values end at once in the process that invalidates, and within one lease in others.",
+        promise: "Outer values are invalidated at once in the writing process, and within one lease in others.",
         how: "Two processes on one Redis read three levels, and invalidate the lowest by key and by tag.",
         program: "owner_loads",
         filter: "nested::on_redis::no_page_is_stale",
@@ -76,15 +76,15 @@ pub(super) const RACES: &[Race] = &[
     },
     Race {
         name: "disk tier",
-        promise: "No process reads the old value from the disk after an invalidation has returned.",
-        how: "Eight processes share a folder that is too small, while they are killed and its files are deleted.",
+        promise: "No process reads a stale value from the disk after an invalidation has returned.",
+        how: "Eight processes share a directory that is too small, while they are killed and its files are deleted.",
         program: "disk",
         filter: "race::no_call_is_stale",
         count: ("HYDRACACHE_DISK_CALLS", "100000"),
     },
     Race {
         name: "cluster",
-        promise: "No node returns the old value after a write was confirmed on any node.",
+        promise: "No node returns a stale value after a write was confirmed on any node.",
         how: "Three processes read and write, while one or two are killed or paused, or a writer is cut off.",
         program: "cluster",
         filter: "no_read_is_stale",
@@ -92,7 +92,7 @@ pub(super) const RACES: &[Race] = &[
     },
     Race {
         name: "cluster, nested calls",
-        promise: "No node returns a value that was made of the old one either.",
+        promise: "No node returns a value computed from a stale one either.",
         how: "Three nodes in one process talk over HTTP. Each of three levels is loaded at its owner.",
         program: "owner_loads",
         filter: "nested::in_cluster::no_page_is_stale",
@@ -100,7 +100,7 @@ pub(super) const RACES: &[Race] = &[
     },
     Race {
         name: "read replicas",
-        promise: "No old row is returned after the `lag`, and none at all with `choose_source`.",
+        promise: "No stale row is returned after the `lag`, and none at all with `choose_source`.",
         how: "A standby is 0.5 s behind: in one process, in a cluster, and with killed writers over a bus and Redis.",
         program: "owner_loads",
         filter: "replicas::",
