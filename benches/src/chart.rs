@@ -1,4 +1,4 @@
-//! Draws the chart of the project's README from the table of results in `benches/README.md`.
+//! Draws `calls.svg` from the table of results in `benches/README.md`.
 
 use std::fmt::Write as _;
 use std::fs;

@@ -4,12 +4,22 @@
 use std::fs;
 use std::path::Path;
 
-use crate::rows::shapes::TITLE;
+use crate::rows::{blocking, shapes};
 
 const BEGIN: &str = "<!-- begin: written by `cargo run --release -p hydracache-benches -- --write` -->";
 const END: &str = "<!-- end -->";
 
 const HEADING: &str = "\n### ";
+
+/// A caption for the project's README, and the section and the row that have its times.
+const HEADLINES: [(&str, &str, &str); 6] = [
+    ("`#[memoize]`: a hit among 1,000 numbers", blocking::TITLE, "a hit with a number"),
+    ("`#[memoize]`: a miss, while filling 10,000 entries", blocking::TITLE, "a miss with a number"),
+    ("`#[memoize]`: a recursion over a 300 × 300 grid", blocking::TITLE, "a state of a recursion"),
+    ("`#[cached]`: a hit among 25,000 Zipf keys, with a TTL and a tag", shapes::TITLE, "a hit with a number"),
+    ("`#[cached]`: a miss with a trivial body, a TTL and a tag", shapes::TITLE, "a miss with a number"),
+    ("`#[cached]`: a recursion, the edit distance of 60 letters", shapes::TITLE, "a level of a recursion"),
+];
 
 /// Replaces all results, or only the sections of the report.
 pub(crate) fn write(report: &str, is_complete: bool) -> Result<(), String> {
@@ -26,7 +36,7 @@ fn edit(file: &str, change: impl FnOnce(&str) -> Option<String>) -> Result<Strin
     let shown = path.display();
     let text = fs::read_to_string(&path).map_err(|error| format!("cannot read {shown}: {error}"))?;
     let text =
-        change(&text).ok_or_else(|| format!("{shown} needs `{BEGIN}`, `{END}` and the row `shapes`"))?;
+        change(&text).ok_or_else(|| format!("{shown} needs `{BEGIN}`, `{END}` and the rows `shapes` and `blocking`"))?;
     fs::write(&path, &text).map_err(|error| format!("cannot write {shown}: {error}"))?;
     Ok(text)
 }
@@ -51,12 +61,39 @@ fn merged(old: &str, report: &str) -> String {
 
 /// The lines of the table of calls by their arguments.
 pub(crate) fn main_table(results: &str) -> Option<impl Iterator<Item = &str>> {
-    let lines = results.split_once(&format!("{HEADING}{TITLE}"))?.1.lines();
+    table(results, shapes::TITLE)
+}
+
+/// The lines of the first table of a section.
+fn table<'a>(results: &'a str, title: &'static str) -> Option<impl Iterator<Item = &'a str>> {
+    let lines = results.split_once(&format!("{HEADING}{title}"))?.1.lines();
     Some(lines.skip_while(|line| !line.starts_with('|')).take_while(|line| line.starts_with('|')))
 }
 
+/// The table of ratios in the project's README.
 fn headlines(results: &str) -> Option<String> {
-    Some(main_table(results)?.collect::<Vec<_>>().join("\n"))
+    let mut lines = vec!["| workload | × `cached` | × quick_cache |".to_owned(), "|---|--:|--:|".to_owned()];
+    for (caption, title, row) in HEADLINES {
+        let mut rows = table(results, title)?.map(cells);
+        let header = rows.next()?;
+        let times = rows.find(|cells| cells[0] == row)?;
+        let to_cached = ratio(&header, &times, "`cached`")?;
+        let to_quick_cache = ratio(&header, &times, "quick_cache")?;
+        lines.push(format!("| {caption} | {to_cached:.1} | {to_quick_cache:.1} |"));
+    }
+    Some(lines.join("\n"))
+}
+
+fn cells(line: &str) -> Vec<&str> {
+    line.trim_matches('|').split('|').map(str::trim).collect()
+}
+
+/// Our time, which is the first of its row, divided by that of a peer.
+fn ratio(header: &[&str], times: &[&str], peer: &str) -> Option<f64> {
+    let column = header.iter().position(|name| *name == peer)?;
+    let ours: f64 = times[1].replace(',', "").parse().ok()?;
+    let theirs: f64 = times[column].replace(',', "").parse().ok()?;
+    Some(ours / theirs)
 }
 
 /// Replaces the text between the markers. `None` if a marker is missing.

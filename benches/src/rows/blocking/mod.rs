@@ -21,9 +21,11 @@ use crate::table::Section;
 /// Internal option: print one sample of a case and a library, as a child process.
 pub(crate) const CHILD: &str = "blocking-sample";
 
+pub(crate) const TITLE: &str = "Pure blocking functions";
+
 pub(crate) fn measure(effort: Effort) -> Section {
     let rounds = if effort.quick { 1 } else { 15 };
-    let mut section = Section::new("Pure blocking functions");
+    let mut section = Section::new(TITLE);
     section.note(
         "The bodies are trivial. Each attribute has its defaults, except where a line needs a size: `cached` and \
          `memoize` are then unbounded, and `memoize` has a table for each thread, without a lock. quick_cache uses \
