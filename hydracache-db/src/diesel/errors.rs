@@ -12,13 +12,20 @@ impl From<Error> for DbError {
 }
 
 impl From<DbError> for Error {
-    /// Restores the error of Diesel as far as possible. It cannot be moved out, because several callers may
+    /// Restores the error of Diesel as far as possible. It cannot always be moved out, because several callers may
     /// share it.
     ///
     /// `DatabaseError` keeps its kind and details, so a program can still retry after a serialization
     /// failure. Errors without a counterpart in Diesel become a
     /// [`QueryBuilderError`](Error::QueryBuilderError) that contains the [`DbError`].
-    fn from(error: DbError) -> Self {
+    ///
+    /// The `sqlstate` of Diesel 2.4 is `None` if the error comes from a cached read or has a clone. Read it
+    /// through [`DbError::downcast_ref`] first.
+    fn from(mut error: DbError) -> Self {
+        // `SharedDetails` must compile with Diesel 2.3, so it cannot forward newer methods.
+        if let Some(original @ Self::DatabaseError(..)) = error.unshared_source::<Self>() {
+            return std::mem::replace(original, Self::NotFound);
+        }
         match error.downcast_ref::<Self>() {
             Some(Self::DatabaseError(kind, _)) => {
                 return Self::DatabaseError(*kind, Box::new(SharedDetails(error)));

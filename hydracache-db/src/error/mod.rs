@@ -145,6 +145,15 @@ impl DbError {
             Cause::Other(error) => error.downcast_ref(),
         }
     }
+
+    /// The source, if it has this type and no clone or other caller shares it.
+    #[cfg(feature = "diesel")]
+    pub(crate) fn unshared_source<E: StdError + 'static>(&mut self) -> Option<&mut E> {
+        match Arc::get_mut(&mut self.0)?.cause.as_mut()? {
+            Cause::Cache(_) => None,
+            Cause::Other(error) => Arc::get_mut(error)?.downcast_mut(),
+        }
+    }
 }
 
 impl fmt::Display for DbError {
