@@ -17,6 +17,7 @@ mod case_variants;
 mod closures;
 mod configuration;
 mod connections;
+mod connections_of_other_versions;
 mod defaults;
 mod draining;
 mod entangled;
