@@ -82,6 +82,7 @@ pub(super) const PARTS: &[Part] = &[
     part("cluster", CLUSTER),
     Part { needs_servers: true, ..part("tiers", TIERS) },
     Part { needs_servers: true, ..part("databases", DATABASES) },
+    Part { needs_servers: true, ..part("drivers", DRIVERS) },
     part("upgrade", UPGRADE),
     Part { needs_servers: true, ..part("speed", SPEED) },
     part("benchmarks", BENCHMARKS),
@@ -98,7 +99,6 @@ const PACKAGES: &[Job] = &[
     Job::script("the packages under another name", &[".ci/check-packages", "renamed"]),
     Job::script("`hydracache-memoize` alone, with its oldest Rust", &[".ci/check-packages", "memoize"]),
     Job::script("the oldest versions of dependencies", &[".ci/check-minimum"]),
-    Job::script("transactions of SeaORM 1.1 and sqlx 0.8", &[".ci/check-older-drivers"]),
     Job::script("the manifests of Kubernetes and the alert rules", &[".ci/check-manifests"]),
     Job::tests("registrations in a stripped build", "discovery", STRIPPED_BUILD),
 ];
@@ -164,6 +164,11 @@ const DATABASES: &[Job] = &[
     Job::tests("cut connections of the change feed", "feeds", &["cut"]).count("HYDRACACHE_FEED_CUTS", 20),
     Job::tests("writes that are read from a standby that lags", "owner_loads", &["replicas::"])
         .count("HYDRACACHE_REPLICA_ROUNDS", 1_000),
+];
+
+const DRIVERS: &[Job] = &[
+    Job::script("the newest drivers and the newest PostgreSQL", &[".ci/check-newest-drivers"]),
+    Job::script("SeaORM 1.1, sqlx 0.8 and rusqlite", &[".ci/check-older-drivers"]),
 ];
 
 const UPGRADE: &[Job] = &[
