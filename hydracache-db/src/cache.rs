@@ -96,7 +96,7 @@ impl DbCache {
     ///
     /// ```
     /// # use std::time::Duration;
-    /// let cache = hydracache_runtime::HydraCache::local().build();
+    /// let cache = hydracache::HydraCache::local().build();
     /// let db = hydracache_db::DbCache::new(cache, "shop").with_replica_lag(Duration::from_secs(2));
     /// ```
     #[must_use = "only the returned handle has the lag"]

@@ -49,8 +49,9 @@ const SIGN_OFF: Duration = Duration::from_secs(5);
 ///   every node while less than half of the voters run.
 ///
 /// ```
+/// # use hydracache_runtime as hydracache;
 /// use hydracache_cluster::HydraCluster;
-/// use hydracache_runtime::CacheOptions;
+/// use hydracache::CacheOptions;
 ///
 /// # #[tokio::main]
 /// # async fn main() -> Result<(), Box<dyn std::error::Error>> {

@@ -10,10 +10,11 @@ use hydracache_runtime::{
 /// Connects discovery and a control plane: each new node that discovery finds joins the cluster.
 ///
 /// ```
+/// # mod hydracache { pub use hydracache_runtime as cluster; }
 /// use std::sync::Arc;
 ///
 /// use hydracache_cluster::ClusterAdmissionBridge;
-/// use hydracache_runtime::{ClusterCandidate, ClusterDiscovery, InMemoryCluster, InMemoryClusterDiscovery};
+/// use hydracache::cluster::{ClusterCandidate, ClusterDiscovery, InMemoryCluster, InMemoryClusterDiscovery};
 ///
 /// # #[tokio::main(flavor = "current_thread")]
 /// # async fn main() -> hydracache_runtime::CacheResult<()> {

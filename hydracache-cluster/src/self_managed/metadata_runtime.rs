@@ -77,10 +77,11 @@ impl RaftMetadataRuntimeConfig {
 /// Use `HydraCluster` for a cluster that survives the failure of a node.
 ///
 /// ```
+/// # mod hydracache { pub use hydracache_runtime as cluster; }
 /// use std::sync::Arc;
 ///
 /// use hydracache_cluster::raft::{InMemoryRaftMetadataStore, RaftMetadataRuntime, RaftMetadataRuntimeConfig};
-/// use hydracache_runtime::{ClusterCandidate, ClusterControlPlane};
+/// use hydracache::cluster::{ClusterCandidate, ClusterControlPlane};
 ///
 /// # #[tokio::main(flavor = "current_thread")]
 /// # async fn main() -> hydracache_runtime::CacheResult<()> {

@@ -10,7 +10,7 @@
 //!
 //! ```
 //! use hydracache_db::diesel::{DbCache, diesel};
-//! use hydracache_runtime::HydraCache;
+//! use hydracache::HydraCache;
 //!
 //! # async fn example() -> hydracache_db::diesel::Result<()> {
 //! let queries = DbCache::new(HydraCache::local().build(), "diesel");

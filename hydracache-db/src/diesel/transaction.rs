@@ -48,7 +48,7 @@ impl DbCache {
     /// # fn example() -> hydracache_db::diesel::Result<()> {
     /// use diesel::prelude::*;
     /// use hydracache_db::diesel::{DbError, DbCache, diesel};
-    /// use hydracache_runtime::HydraCache;
+    /// use hydracache::HydraCache;
     ///
     /// let users = DbCache::new(HydraCache::local().build(), "users");
     /// let mut connection = SqliteConnection::establish(":memory:").expect("an in-memory database opens");

@@ -30,7 +30,7 @@ pub type Result<T> = std::result::Result<T, DbError>;
 ///
 /// ```
 /// use hydracache_db::{DbCache, DbErrorKind};
-/// use hydracache_runtime::HydraCache;
+/// use hydracache::HydraCache;
 ///
 /// # #[tokio::main(flavor = "current_thread")]
 /// # async fn main() {

@@ -17,7 +17,7 @@ use crate::entity_tags::list_tag;
 /// ```
 /// use std::time::Duration;
 /// use hydracache_db::{DbCache, QueryCachePolicy};
-/// use hydracache_runtime::HydraCache;
+/// use hydracache::HydraCache;
 ///
 /// # async fn example() -> hydracache_db::Result<()> {
 /// let queries = DbCache::new(HydraCache::local().build(), "db");

@@ -23,7 +23,7 @@ use crate::error::{Context, DbError, DbErrorKind, Result};
 ///
 /// ```
 /// use hydracache_db::{DbCache, PreparedQueryPolicy};
-/// use hydracache_runtime::HydraCache;
+/// use hydracache::HydraCache;
 ///
 /// # async fn example() -> hydracache_db::Result<()> {
 /// let queries = DbCache::new(HydraCache::local().build(), "db");

@@ -15,7 +15,7 @@ use crate::query::DbQuery;
 ///
 /// ```
 /// use hydracache_db::sea_orm::{DbCache, sea_orm};
-/// use hydracache_runtime::HydraCache;
+/// use hydracache::HydraCache;
 ///
 /// # #[tokio::main(flavor = "current_thread")]
 /// # async fn main() -> hydracache_db::sea_orm::Result<()> {

@@ -22,7 +22,7 @@
 //!
 //! ```
 //! use hydracache_db::sea_orm::{DbCache, SeaOrmSelect, sea_orm};
-//! use hydracache_runtime::HydraCache;
+//! use hydracache::HydraCache;
 //! use sea_orm::entity::prelude::*;
 //! use sea_orm::{ActiveValue::Set, QueryOrder};
 //!

@@ -8,7 +8,7 @@
 //!
 //! ```
 //! use hydracache_db::sqlx::{DbCache, sqlx};
-//! use hydracache_runtime::HydraCache;
+//! use hydracache::HydraCache;
 //!
 //! # async fn example(pool: sqlx::Pool<sqlx::Sqlite>) -> hydracache_db::sqlx::Result<()> {
 //! let users = DbCache::new(HydraCache::local().build(), "users");

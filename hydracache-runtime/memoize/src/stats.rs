@@ -4,7 +4,8 @@
 /// them.
 ///
 /// ```
-/// #[hydracache_memoize::memoize]
+/// # use hydracache_memoize as hydracache;
+/// #[hydracache::memoize] // or `hydracache_memoize::memoize`, with the standalone crate
 /// fn square(n: u64) -> u64 { n * n }
 ///
 /// square(3);

@@ -12,7 +12,9 @@ use crate::base::error::{Error, ErrorKind, preview};
 /// [`LocalBuilder::audit`](crate::LocalBuilder::audit) for one. By default it is off.
 ///
 /// ```
-/// use hydracache_runtime::{Audit, HydraCache};
+/// # mod hydracache { pub use {hydracache_runtime as audit, hydracache_runtime::*}; }
+/// use hydracache::HydraCache;
+/// use hydracache::audit::Audit;
 ///
 /// let cache = HydraCache::local().audit(Audit::one_in(1_000)).build();
 /// assert_eq!(cache.audit_report().map(|report| report.outdated), Some(0));

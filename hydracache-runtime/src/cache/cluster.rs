@@ -43,8 +43,10 @@ impl HydraCache {
     /// cluster.
     ///
     /// ```
+    /// # mod hydracache { pub use {hydracache_runtime as cluster, hydracache_runtime::*}; }
     /// use std::sync::Arc;
-    /// use hydracache_runtime::{ClusterCandidate, ClusterChange, HydraCache, InMemoryCluster};
+    /// use hydracache::HydraCache;
+    /// use hydracache::cluster::{ClusterCandidate, ClusterChange, InMemoryCluster};
     ///
     /// # async fn example() -> Result<(), Box<dyn std::error::Error>> {
     /// let cluster = Arc::new(InMemoryCluster::new("orders"));

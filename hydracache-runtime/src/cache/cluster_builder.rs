@@ -20,8 +20,10 @@ use crate::sharing::{enter_cluster, link};
 /// [`node_id`](Self::node_id).
 ///
 /// ```
+/// # mod hydracache { pub use {hydracache_runtime as cluster, hydracache_runtime::*}; }
 /// use std::sync::Arc;
-/// use hydracache_runtime::{HydraCache, InMemoryCluster};
+/// use hydracache::HydraCache;
+/// use hydracache::cluster::InMemoryCluster;
 ///
 /// # async fn example() -> hydracache_runtime::CacheResult<()> {
 /// let cluster = Arc::new(InMemoryCluster::new("orders"));
@@ -166,8 +168,10 @@ impl ClusterBuilder {
     /// keep the old values until these expire.
     ///
     /// ```
+    /// # mod hydracache { pub use {hydracache_runtime as cluster, hydracache_runtime::*}; }
     /// use std::sync::Arc;
-    /// use hydracache_runtime::{HydraCache, InMemoryCluster, Runtime};
+    /// use hydracache::cluster::InMemoryCluster;
+    /// use hydracache::{HydraCache, Runtime};
     ///
     /// # async fn example() -> hydracache_runtime::CacheResult<()> {
     /// let member = HydraCache::member().shared_cluster(Arc::new(InMemoryCluster::new("shop"))).node_id("a");

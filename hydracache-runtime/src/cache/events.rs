@@ -10,8 +10,10 @@ impl HydraCache {
     /// [`enable_access_events`](crate::LocalBuilder::enable_access_events) is set.
     ///
     /// ```
+    /// # mod hydracache { pub use {hydracache_runtime as event, hydracache_runtime::*}; }
     /// # async fn example() -> hydracache_runtime::CacheResult<()> {
-    /// use hydracache_runtime::{CacheEventRecvError, CacheOptions, HydraCache};
+    /// use hydracache::event::CacheEventRecvError;
+    /// use hydracache::{CacheOptions, HydraCache};
     ///
     /// let cache = HydraCache::local().build();
     /// let mut events = cache.subscribe();
@@ -57,8 +59,10 @@ impl HydraCache {
     /// Calls `listener` for each change, on its own thread, until the handle is dropped.
     ///
     /// ```
+    /// # mod hydracache { pub use {hydracache_runtime as event, hydracache_runtime::*}; }
     /// # async fn example() -> hydracache_runtime::CacheResult<()> {
-    /// use hydracache_runtime::{CacheEventKind, CacheOptions, HydraCache};
+    /// use hydracache::event::CacheEventKind;
+    /// use hydracache::{CacheOptions, HydraCache};
     ///
     /// let cache = HydraCache::local().build();
     /// let (send, received) = std::sync::mpsc::channel();
@@ -71,6 +75,7 @@ impl HydraCache {
     /// # Ok(())
     /// # }
     /// ```
+    #[doc(alias = "eviction_listener")]
     pub fn on_mutation(&self, listener: impl FnMut(&CacheEvent) + Send + 'static) -> ListenerHandle {
         self.engine.listen(Filter::mutations(), listener)
     }

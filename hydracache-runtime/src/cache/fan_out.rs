@@ -35,10 +35,11 @@ pub struct Warmed<E> {
 /// the task that awaits this. A blocking function needs no help for it: call it in a loop.
 ///
 /// ```
+/// # use hydracache_runtime as hydracache;
 /// # #[derive(Debug)] struct DbError;
 /// # async fn get_user(id: u64) -> Result<String, DbError> { if id == 3 { Err(DbError) } else { Ok(id.to_string()) } }
 /// # futures_util::future::FutureExt::now_or_never(async {
-/// let warmed = hydracache_runtime::warm([1, 2, 3], |id| get_user(id)).await;
+/// let warmed = hydracache::warm([1, 2, 3], |id| get_user(id)).await;
 /// assert_eq!((warmed.ready, warmed.failed.len()), (2, 1));
 /// # });
 /// ```
@@ -68,10 +69,11 @@ where
 /// [`load_each_infallible`].
 ///
 /// ```
+/// # use hydracache_runtime as hydracache;
 /// # #[derive(Debug, PartialEq)] struct DbError;
 /// # async fn get_user(id: u64) -> Result<String, DbError> { if id == 3 { Err(DbError) } else { Ok(id.to_string()) } }
 /// # futures_util::future::FutureExt::now_or_never(async {
-/// let users = hydracache_runtime::load_each([2, 1], |id| get_user(id)).await;
+/// let users = hydracache::load_each([2, 1], |id| get_user(id)).await;
 /// assert_eq!(users, Ok(vec!["2".to_owned(), "1".to_owned()]));
 /// # });
 /// ```
@@ -103,9 +105,10 @@ where
 /// As [`load_each`], for a function that returns no `Result`.
 ///
 /// ```
+/// # mod hydracache { pub use hydracache_runtime as bulk; }
 /// # async fn squared(number: u64) -> u64 { number * number }
 /// # futures_util::future::FutureExt::now_or_never(async {
-/// assert_eq!(hydracache_runtime::load_each_infallible([3, 2], squared).await, [9, 4]);
+/// assert_eq!(hydracache::bulk::load_each_infallible([3, 2], squared).await, [9, 4]);
 /// # });
 /// ```
 pub async fn load_each_infallible<K, V, Fut>(

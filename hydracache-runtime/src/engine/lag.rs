@@ -40,8 +40,9 @@ const PARTS_OF_LAG: u64 = 10;
 /// while a second tier does not answer. In a bulk call, one such key is enough.
 ///
 /// ```
+/// # use hydracache_runtime as hydracache;
 /// use std::time::Duration;
-/// use hydracache_runtime::{CacheOptions, HydraCache, choose_source};
+/// use hydracache::{CacheOptions, HydraCache, choose_source};
 ///
 /// # async fn example() -> hydracache_runtime::CacheResult<()> {
 /// let (cache, options) = (HydraCache::local().build(), CacheOptions::new().lag(Duration::from_secs(2)));

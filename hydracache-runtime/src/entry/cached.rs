@@ -44,8 +44,9 @@ impl Origin {
 /// A value with its source and its age.
 ///
 /// ```
+/// # use hydracache_runtime as hydracache;
 /// # async fn example() -> hydracache_runtime::CacheResult<()> {
-/// use hydracache_runtime::{CacheOptions, HydraCache, Source};
+/// use hydracache::{CacheOptions, HydraCache, Source};
 ///
 /// let cache = HydraCache::local().build();
 /// cache.put("answer", 42_u8, CacheOptions::new()).await?;

@@ -3,7 +3,8 @@
 /// The kind of a [`CacheEvent`](crate::CacheEvent).
 ///
 /// ```
-/// use hydracache_runtime::CacheEventKind;
+/// # mod hydracache { pub use hydracache_runtime as event; }
+/// use hydracache::event::CacheEventKind;
 ///
 /// assert!(CacheEventKind::Hit.is_access());
 /// assert!(CacheEventKind::Stored.is_mutation());

@@ -18,8 +18,9 @@ use crate::base::sync::block_on;
 /// Every closure that takes a `&CacheEvent` is a listener. Implement the trait for a type with state:
 ///
 /// ```
+/// # mod hydracache { pub use hydracache_runtime as event; }
 /// use std::collections::HashMap;
-/// use hydracache_runtime::{CacheEvent, CacheEventKind, EventListener};
+/// use hydracache::event::{CacheEvent, CacheEventKind, EventListener};
 ///
 /// #[derive(Default)]
 /// struct Tally(HashMap<CacheEventKind, u64>);

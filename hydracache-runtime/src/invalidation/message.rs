@@ -87,7 +87,8 @@ impl CacheInvalidation {
 /// replay.
 ///
 /// ```
-/// use hydracache_runtime::{CacheInvalidation, CacheInvalidationMessage};
+/// # mod hydracache { pub use hydracache_runtime as bus; }
+/// use hydracache::bus::{CacheInvalidation, CacheInvalidationMessage};
 ///
 /// let message = CacheInvalidationMessage::new("node-a", 7, 1, CacheInvalidation::Tag("users".into()));
 /// assert_eq!((message.publisher(), message.generation(), message.sequence()), ("node-a", 7, 1));
@@ -118,7 +119,8 @@ impl CacheInvalidationMessage {
     /// its loss is not detected.
     ///
     /// ```
-    /// use hydracache_runtime::{CacheInvalidation, CacheInvalidationMessage};
+    /// # mod hydracache { pub use hydracache_runtime as bus; }
+    /// use hydracache::bus::{CacheInvalidation, CacheInvalidationMessage};
     ///
     /// let message = CacheInvalidationMessage::unsequenced("a trigger", CacheInvalidation::Flush);
     /// assert!(!message.is_sequenced());

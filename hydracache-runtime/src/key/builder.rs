@@ -7,7 +7,8 @@ use super::{CacheKey, KeySegment, SegmentWriter};
 /// give the same key.
 ///
 /// ```
-/// use hydracache_runtime::CacheKeyBuilder;
+/// # mod hydracache { pub use hydracache_runtime as key; }
+/// use hydracache::key::CacheKeyBuilder;
 ///
 /// let key = CacheKeyBuilder::new().tenant(7).entity("user", 42).segment("avatar").build();
 /// assert_eq!(key.as_str(), "tenant:7:user:42:avatar");

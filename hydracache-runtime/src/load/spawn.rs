@@ -17,8 +17,9 @@ use crate::engine::{InScope, TaskScope, tracked, tracked_sync};
 /// Outside a tokio runtime.
 ///
 /// ```
+/// # use hydracache_runtime as hydracache;
 /// # async fn loader(cache: hydracache_runtime::HydraCache) -> Result<(), Box<dyn std::error::Error>> {
-/// let name = hydracache_runtime::spawn(async move { cache.get::<String>("name").await }).await??;
+/// let name = hydracache::spawn(async move { cache.get::<String>("name").await }).await??;
 /// # Ok(())
 /// # }
 /// ```
@@ -38,8 +39,9 @@ where
 /// Outside a tokio runtime.
 ///
 /// ```
+/// # use hydracache_runtime as hydracache;
 /// # async fn loader(cache: hydracache_runtime::HydraCache) -> Result<(), Box<dyn std::error::Error>> {
-/// let name = hydracache_runtime::spawn_blocking(move || cache.peek::<String>("name")).await??;
+/// let name = hydracache::spawn_blocking(move || cache.peek::<String>("name")).await??;
 /// # Ok(())
 /// # }
 /// ```

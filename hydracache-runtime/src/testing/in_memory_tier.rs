@@ -19,9 +19,10 @@ use crate::sharing::tier_storage::{Names, Tier, TierRead};
 /// own.
 ///
 /// ```
+/// # use hydracache_runtime as hydracache;
 /// # async fn example() -> hydracache_runtime::CacheResult<()> {
-/// use hydracache_runtime::testing::InMemoryTier;
-/// use hydracache_runtime::{CacheOptions, HydraCache};
+/// use hydracache::testing::InMemoryTier;
+/// use hydracache::{CacheOptions, HydraCache};
 ///
 /// let tier = InMemoryTier::new();
 /// let [one, other] = [(); 2].map(|()| HydraCache::local().tier(tier.clone()).build());

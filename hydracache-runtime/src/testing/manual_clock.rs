@@ -13,10 +13,11 @@ use crate::base::time::timer::wake_all;
 /// time.
 ///
 /// ```
+/// # use hydracache_runtime as hydracache;
 /// # async fn example() -> hydracache_runtime::CacheResult<()> {
 /// use std::time::Duration;
-/// use hydracache_runtime::testing::ManualClock;
-/// use hydracache_runtime::{CacheOptions, HydraCache};
+/// use hydracache::testing::ManualClock;
+/// use hydracache::{CacheOptions, HydraCache};
 ///
 /// let clock = ManualClock::new();
 /// let cache = HydraCache::local().clock(clock.clone()).build();

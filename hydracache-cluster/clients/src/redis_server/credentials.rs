@@ -15,7 +15,8 @@ const TIMEOUT: Duration = Duration::from_secs(10);
 /// The login at a server, for [`RedisServer::credentials`](crate::RedisServer::credentials).
 ///
 /// ```
-/// # use hydracache_cluster_clients::RedisCredentials;
+/// # mod hydracache { pub use hydracache_cluster_clients as tier; }
+/// use hydracache::tier::RedisCredentials;
 /// let login = RedisCredentials::new("a token").user("orders");
 /// assert!(!format!("{login:?}").contains("a token"));
 /// ```

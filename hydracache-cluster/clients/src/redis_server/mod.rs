@@ -61,7 +61,8 @@ pub(crate) use link::Link;
 /// address, for the `hostname` that the cluster announces for it, or for a host of the URL.
 ///
 /// ```
-/// # use hydracache_cluster_clients::{RedisServer, RedisTier};
+/// # mod hydracache { pub use hydracache_cluster_clients as tier; }
+/// use hydracache::tier::{RedisServer, RedisTier};
 ///
 /// # fn example() -> std::io::Result<RedisTier> {
 /// let server = RedisServer::new("rediss://cache.example.com").authority(std::fs::read("authority.pem")?);
@@ -96,7 +97,8 @@ impl RedisServer {
     /// closes it, a new one is opened.
     ///
     /// ```
-    /// # use hydracache_cluster_clients::{RedisCredentials, RedisServer, RedisTier};
+    /// # mod hydracache { pub use hydracache_cluster_clients as tier; }
+    /// use hydracache::tier::{RedisCredentials, RedisServer, RedisTier};
     ///
     /// async fn token() -> std::io::Result<String> {
     ///     Ok("from your secret manager".to_owned())

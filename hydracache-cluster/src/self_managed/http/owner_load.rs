@@ -147,8 +147,9 @@ impl OwnerLoadValue {
 /// The functions that a member runs for others. They send only names and data, never code.
 ///
 /// ```
+/// # use hydracache_runtime as hydracache;
 /// use hydracache_cluster::http::{OwnerLoadRegistry, OwnerLoadValue};
-/// use hydracache_runtime::{CacheOptions, HydraCache};
+/// use hydracache::{CacheOptions, HydraCache};
 ///
 /// let registry = OwnerLoadRegistry::new().register("users.by-id", |request| async move {
 ///     let name = format!("user-{}", request.arg_u64("id")?);

@@ -12,10 +12,12 @@ use super::router::{PeerFetchRouter, PeerFetchRouterStatus};
 /// Finds values in the local cache or at their owner, and keeps copies of remote ones.
 ///
 /// ```
+/// # mod hydracache { pub use {hydracache_runtime as cluster, hydracache_runtime::*}; }
 /// use std::time::Duration;
 ///
 /// use hydracache_cluster::http::{HotRemoteCachePolicy, PeerFetchReadThrough, PeerFetchReadThroughStatus};
-/// use hydracache_runtime::{CacheOptions, HydraCache, InMemoryCluster};
+/// use hydracache::cluster::InMemoryCluster;
+/// use hydracache::{CacheOptions, HydraCache};
 ///
 /// # #[tokio::main(flavor = "current_thread")]
 /// # async fn main() -> hydracache_runtime::CacheResult<()> {

@@ -14,8 +14,9 @@ use super::wire::Question;
 /// ([`peer_fetch_base_url`](hydracache_runtime::ClusterCandidate::peer_fetch_base_url)).
 ///
 /// ```
+/// # mod hydracache { pub use hydracache_runtime as cluster; }
 /// use hydracache_cluster::http::{PeerFetchRouter, PeerFetchRouterStatus};
-/// use hydracache_runtime::InMemoryCluster;
+/// use hydracache::cluster::InMemoryCluster;
 ///
 /// # #[tokio::main(flavor = "current_thread")]
 /// # async fn main() {

@@ -24,10 +24,12 @@ type Load = OnceCell<CacheResult<Option<Bytes>>>;
 /// Shows the values of a member to others, as routes for a program with axum.
 ///
 /// ```
+/// # mod hydracache { pub use {hydracache_runtime as cluster, hydracache_runtime::*}; }
 /// use std::sync::Arc;
 ///
 /// use hydracache_cluster::http::{AxumPeerFetchService, HttpTransportAuth};
-/// use hydracache_runtime::{ClusterGeneration, HydraCache};
+/// use hydracache::HydraCache;
+/// use hydracache::cluster::ClusterGeneration;
 ///
 /// let cache = Arc::new(HydraCache::local().build());
 /// let routes = AxumPeerFetchService::new("member-a", ClusterGeneration::new(1), cache)

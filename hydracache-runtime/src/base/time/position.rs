@@ -9,7 +9,8 @@ use smol_str::SmolStr;
 /// It also says how far a publisher has published: up to and including this message.
 ///
 /// ```
-/// use hydracache_runtime::CachePosition;
+/// # mod hydracache { pub use hydracache_runtime as bus; }
+/// use hydracache::bus::CachePosition;
 ///
 /// let position = CachePosition::new("node-a", 7, 12);
 /// assert_eq!(position.to_string(), "sequence 12 of `node-a` in generation 7");

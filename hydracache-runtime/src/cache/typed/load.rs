@@ -18,6 +18,7 @@ impl<T: MemoryValue> TypedCache<T> {
     /// # Errors
     ///
     /// As [`HydraCache::get_or_load`](crate::HydraCache::get_or_load).
+    #[doc(alias = "try_get_with")]
     pub async fn get_or_load<E, F, Fut>(
         &self,
         key: impl AsRef<str>,
@@ -83,6 +84,7 @@ impl<T: MemoryValue> TypedCache<T> {
     /// # Errors
     ///
     /// As [`HydraCache::get_or_insert_with`](crate::HydraCache::get_or_insert_with).
+    #[doc(alias = "get_with")]
     pub async fn get_or_insert_with<F, Fut>(
         &self,
         key: impl AsRef<str>,
@@ -161,6 +163,7 @@ impl<T: MemoryValue> TypedCache<Option<T>> {
     /// # Errors
     ///
     /// As [`HydraCache::get_or_load`](crate::HydraCache::get_or_load).
+    #[doc(alias = "optionally_get_with")]
     pub async fn get_or_load_optional<E, F, Fut>(
         &self,
         key: impl AsRef<str>,

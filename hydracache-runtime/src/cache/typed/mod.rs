@@ -28,8 +28,9 @@ use crate::key::tag::TagVersion;
 /// [`CacheKeyBuilder`](crate::CacheKeyBuilder).
 ///
 /// ```
+/// # use hydracache_runtime as hydracache;
 /// # async fn example() -> hydracache_runtime::CacheResult<()> {
-/// use hydracache_runtime::{CacheOptions, HydraCache};
+/// use hydracache::{CacheOptions, HydraCache};
 ///
 /// let cache = HydraCache::local().build();
 /// let users = cache.typed::<String>("users");
@@ -114,7 +115,8 @@ impl<T: MemoryValue> TypedCache<T> {
     /// The same namespace with another value type. Does not allocate.
     ///
     /// ```
-    /// use hydracache_runtime::HydraCache;
+    /// # use hydracache_runtime as hydracache;
+    /// use hydracache::HydraCache;
     ///
     /// let names = HydraCache::local().build().typed::<String>("users");
     /// let ages = names.retyped::<u8>();
@@ -181,6 +183,7 @@ impl<T: MemoryValue> TypedCache<T> {
     }
 
     /// As [`HydraCache::put`].
+    #[doc(alias = "insert", alias = "set")]
     pub fn put(&self, key: impl AsRef<str>, value: T, options: CacheOptions) -> WriteReceipt {
         self.with_key(key.as_ref(), |ops, key| ops.put(key, value, &self.format, &options))
     }
@@ -244,6 +247,7 @@ impl<T: MemoryValue> TypedCache<T> {
 
     /// As [`HydraCache::remove`].
     #[track_caller]
+    #[doc(alias = "delete")]
     pub fn remove(&self, key: impl AsRef<str>) -> WriteReceipt<bool> {
         // The place of the caller is read outside the closure, which `#[track_caller]` does not reach.
         let by = Initiator::here();
@@ -252,6 +256,7 @@ impl<T: MemoryValue> TypedCache<T> {
 
     /// Same as [`remove`](Self::remove).
     #[track_caller]
+    #[doc(alias = "invalidate", alias = "evict")]
     pub fn invalidate_key(&self, key: impl AsRef<str>) -> WriteReceipt<bool> {
         self.remove(key)
     }
@@ -291,6 +296,7 @@ impl<T: MemoryValue> TypedCache<T> {
 
     /// Invalidates every entry of the view, in constant time.
     #[track_caller]
+    #[doc(alias = "invalidate_all")]
     pub fn clear(&self) -> WriteReceipt {
         self.cache.invalidate_namespace(self.namespace())
     }

@@ -24,6 +24,7 @@ static SHARED_ANYWAY: PlainMutex<Vec<&'static str>> = PlainMutex::new(Vec::new()
 /// `PartialEq` or `Debug` still stays in its process.
 ///
 /// ```
+/// # mod hydracache { pub use hydracache_runtime as value; }
 /// #[derive(Clone, serde::Serialize, serde::Deserialize)]
 /// struct Article {
 ///     markdown: String,
@@ -31,7 +32,7 @@ static SHARED_ANYWAY: PlainMutex<Vec<&'static str>> = PlainMutex::new(Vec::new()
 ///     html: std::sync::OnceLock<String>,
 /// }
 ///
-/// hydracache_runtime::share_anyway::<Article>();
+/// hydracache::value::share_anyway::<Article>();
 /// ```
 pub fn share_anyway<T: ?Sized>() {
     let mut all = SHARED_ANYWAY.lock();

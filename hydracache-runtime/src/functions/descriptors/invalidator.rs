@@ -10,7 +10,8 @@ use crate::problem::{Finding, Problems};
 /// Describes one `#[invalidates]` or `#[cache_put]` attribute.
 ///
 /// ```
-/// use hydracache_runtime::Registry;
+/// # mod hydracache { pub use hydracache_runtime as registry; }
+/// use hydracache::registry::Registry;
 ///
 /// for writer in Registry::of_this_program().invalidators() {
 ///     println!("{writer} invalidates {}", writer.targets().join(", "));

@@ -33,7 +33,8 @@ use crate::problem::Problems;
 /// the tag of a value are `entity:id`, for example `user:42`.
 ///
 /// ```
-/// use hydracache_runtime::CacheEntity;
+/// # use hydracache_runtime as hydracache;
+/// use hydracache::CacheEntity;
 ///
 /// struct User {
 ///     id: i64,
@@ -169,7 +170,8 @@ pub fn tags_of_id_and_collection<T: CacheEntity + ?Sized>(entity: &T) -> TagSet 
 /// Describes a type with `#[derive(HydraCacheEntity)]`.
 ///
 /// ```
-/// use hydracache_runtime::Registry;
+/// # mod hydracache { pub use hydracache_runtime as registry; }
+/// use hydracache::registry::Registry;
 ///
 /// for entity in Registry::of_this_program().entities() {
 ///     println!("{entity} is {}", entity.type_name());

@@ -27,7 +27,8 @@ pub type Loading = Pin<Box<dyn Future<Output = CacheResult<PeerValue>> + Send>>;
 /// [`RuntimeBuilder::provide`](crate::RuntimeBuilder::provide).
 ///
 /// ```
-/// use hydracache_runtime::Registry;
+/// # mod hydracache { pub use hydracache_runtime as registry; }
+/// use hydracache::registry::Registry;
 ///
 /// for loader in Registry::of_this_program().loaders() {
 ///     println!("{}({})", loader.name(), loader.arguments().join(", "));

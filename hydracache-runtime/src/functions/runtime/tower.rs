@@ -16,8 +16,10 @@ use crate::engine::InScope;
 /// Tasks that a request spawns do not use it; wrap them in [`Runtime::scope`].
 ///
 /// ```
+/// # mod hydracache { pub use {hydracache_runtime as settings, hydracache_runtime::*}; }
 /// use std::collections::HashMap;
-/// use hydracache_runtime::{Runtime, ScopeLayer};
+/// use hydracache::Runtime;
+/// use hydracache::settings::ScopeLayer;
 ///
 /// struct Request {
 ///     tenant: String,

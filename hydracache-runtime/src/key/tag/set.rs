@@ -6,7 +6,9 @@ use crate::key::KeySegment;
 /// A set of tags that belong together, for [`CacheOptions::tag_set`](crate::CacheOptions::tag_set).
 ///
 /// ```
-/// use hydracache_runtime::{CacheOptions, TagSet};
+/// # mod hydracache { pub use {hydracache_runtime as key, hydracache_runtime::*}; }
+/// use hydracache::CacheOptions;
+/// use hydracache::key::TagSet;
 ///
 /// let tags = TagSet::new().tag("profiles").tenant(7).entity("profile", 42);
 /// let options = CacheOptions::new().tag_set(tags);

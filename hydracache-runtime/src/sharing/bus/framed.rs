@@ -21,7 +21,8 @@ use crate::invalidation::CacheInvalidationMessage;
 /// [`Undecodable`](CacheInvalidationReceive::Undecodable).
 ///
 /// ```
-/// use hydracache_runtime::{
+/// # mod hydracache { pub use hydracache_runtime as bus; }
+/// use hydracache::bus::{
 ///     CacheInvalidation, CacheInvalidationBus, CacheInvalidationFrame, CacheInvalidationMessage,
 ///     CacheInvalidationReceive, CacheInvalidationReceiver, InMemoryFramedInvalidationBus,
 /// };

@@ -26,7 +26,8 @@ const DEFAULT_CAPACITY: usize = 4_096;
 /// Memory is used for the kept messages and for the positions of up to 4,096 publishers.
 ///
 /// ```
-/// use hydracache_runtime::{
+/// # mod hydracache { pub use hydracache_runtime as bus; }
+/// use hydracache::bus::{
 ///     CacheInvalidation, CacheInvalidationBus, CacheInvalidationMessage, CacheInvalidationReceive,
 ///     CacheInvalidationReceiver, InMemoryInvalidationBus,
 /// };

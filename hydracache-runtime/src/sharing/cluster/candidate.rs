@@ -50,7 +50,8 @@ impl fmt::Display for ClusterGeneration {
 /// A node that wants to join a cluster, and how others can reach it.
 ///
 /// ```
-/// use hydracache_runtime::{ClusterCandidate, ClusterGeneration, ClusterRole};
+/// # mod hydracache { pub use hydracache_runtime as cluster; }
+/// use hydracache::cluster::{ClusterCandidate, ClusterGeneration, ClusterRole};
 ///
 /// let candidate = ClusterCandidate::member("member-a")
 ///     .generation(ClusterGeneration::new(1))

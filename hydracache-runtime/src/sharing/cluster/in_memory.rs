@@ -17,7 +17,8 @@ use crate::sharing::bus::{CacheInvalidationBus, InMemoryInvalidationBus};
 /// if its process had crashed. Remove it with [`leave`](Self::leave).
 ///
 /// ```
-/// use hydracache_runtime::{ClusterCandidate, InMemoryCluster};
+/// # mod hydracache { pub use hydracache_runtime as cluster; }
+/// use hydracache::cluster::{ClusterCandidate, InMemoryCluster};
 ///
 /// # fn main() -> hydracache_runtime::CacheResult<()> {
 /// let cluster = InMemoryCluster::new("orders");

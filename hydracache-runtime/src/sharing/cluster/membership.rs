@@ -21,7 +21,8 @@ const KEPT_EVENTS: usize = 256;
 /// control plane owns one, and decides when a change is made.
 ///
 /// ```
-/// use hydracache_runtime::{ClusterCandidate, ClusterMembership};
+/// # mod hydracache { pub use hydracache_runtime as cluster; }
+/// use hydracache::cluster::{ClusterCandidate, ClusterMembership};
 ///
 /// # fn main() -> hydracache_runtime::CacheResult<()> {
 /// let membership = ClusterMembership::new("orders");

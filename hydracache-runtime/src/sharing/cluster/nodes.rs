@@ -82,7 +82,8 @@ impl Rank for ClusterNode {
 /// [`ClusterMembership`](super::ClusterMembership) is the shared form for a running cluster.
 ///
 /// ```
-/// use hydracache_runtime::{ClusterCandidate, ClusterNodes};
+/// # mod hydracache { pub use hydracache_runtime as cluster; }
+/// use hydracache::cluster::{ClusterCandidate, ClusterNodes};
 ///
 /// # fn main() -> hydracache_runtime::CacheResult<()> {
 /// let mut nodes = ClusterNodes::default();

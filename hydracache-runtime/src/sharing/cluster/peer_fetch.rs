@@ -74,8 +74,9 @@ impl ClusterPeerFetchResponse {
 /// A [`ClusterPeerFetch`] that knows the values of all members itself, for tests.
 ///
 /// ```
+/// # mod hydracache { pub use hydracache_runtime as cluster; }
 /// use bytes::Bytes;
-/// use hydracache_runtime::{ClusterPeerFetch, ClusterPeerFetchRequest, InMemoryPeerFetch};
+/// use hydracache::cluster::{ClusterPeerFetch, ClusterPeerFetchRequest, InMemoryPeerFetch};
 ///
 /// # async fn example() -> hydracache_runtime::CacheResult<()> {
 /// let peers = InMemoryPeerFetch::new();

@@ -20,8 +20,9 @@ pub use replay::*;
 /// The tests poll the bus outside any async runtime, as caches do. One test also uses a tokio runtime.
 ///
 /// ```
-/// hydracache_runtime::bus_suite!(in_memory, |capacity: usize| {
-///     hydracache_runtime::InMemoryInvalidationBus::new(capacity)
+/// # mod hydracache { pub use hydracache_runtime as bus; }
+/// hydracache::bus::bus_suite!(in_memory, |capacity: usize| {
+///     hydracache::bus::InMemoryInvalidationBus::new(capacity)
 /// });
 /// # fn main() {}
 /// ```

@@ -21,8 +21,9 @@ use crate::sharing::bus::{CacheInvalidationBus, CacheInvalidationReceive, CacheI
 /// messages and the tags that the cache adds to a write are not affected, except by [`hold`](Self::hold).
 ///
 /// ```
-/// use hydracache_runtime::testing::FaultyBus;
-/// use hydracache_runtime::{
+/// # mod hydracache { pub use {hydracache_runtime as bus, hydracache_runtime::*}; }
+/// use hydracache::testing::FaultyBus;
+/// use hydracache::bus::{
 ///     CacheInvalidation, CacheInvalidationBus, CacheInvalidationMessage, CacheInvalidationReceive,
 ///     CacheInvalidationReceiver, InMemoryInvalidationBus,
 /// };

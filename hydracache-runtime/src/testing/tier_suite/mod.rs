@@ -15,13 +15,14 @@ pub use checks::*;
 /// The tests poll the tier outside any async runtime, as caches do. One test also uses a tokio runtime.
 ///
 /// ```
+/// # mod hydracache { pub use {hydracache_runtime as tier, hydracache_runtime::*}; }
 /// use std::sync::LazyLock;
 ///
-/// use hydracache_runtime::testing::InMemoryTier;
+/// use hydracache::testing::InMemoryTier;
 ///
 /// static TIER: LazyLock<InMemoryTier> = LazyLock::new(InMemoryTier::new);
 ///
-/// hydracache_runtime::tier_suite!(in_memory, || TIER.clone());
+/// hydracache::tier::tier_suite!(in_memory, || TIER.clone());
 /// # fn main() {}
 /// ```
 #[macro_export]

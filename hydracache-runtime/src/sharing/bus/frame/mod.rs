@@ -30,7 +30,8 @@ const MAX_NAME_BYTES: usize = 255;
 /// Longer [keys](crate::MAX_KEY_BYTES) and [tags](crate::MAX_TAG_BYTES) are encoded in their stored form.
 ///
 /// ```
-/// use hydracache_runtime::{CacheInvalidation, CacheInvalidationFrame, CacheInvalidationMessage};
+/// # mod hydracache { pub use hydracache_runtime as bus; }
+/// use hydracache::bus::{CacheInvalidation, CacheInvalidationFrame, CacheInvalidationMessage};
 ///
 /// # fn main() -> hydracache_runtime::CacheResult<()> {
 /// let message = CacheInvalidationMessage::new("node-a", 7, 1, CacheInvalidation::Flush);

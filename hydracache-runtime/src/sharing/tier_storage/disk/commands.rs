@@ -36,7 +36,8 @@ impl DiskTier {
     /// [`Configuration`](crate::ErrorKind::Configuration) for invalid settings.
     ///
     /// ```
-    /// use hydracache_runtime::{CacheOptions, DiskTier, HydraCache};
+    /// # use hydracache_runtime as hydracache;
+    /// use hydracache::{CacheOptions, DiskTier, HydraCache};
     ///
     /// # let folder = tempfile::tempdir()?;
     /// let cache = HydraCache::local().tier(DiskTier::open(&folder)).build();
@@ -59,8 +60,9 @@ impl DiskTier {
     /// As [`info`](Self::info).
     ///
     /// ```
+    /// # use hydracache_runtime as hydracache;
     /// # let folder = tempfile::tempdir()?;
-    /// println!("removed {}", hydracache_runtime::DiskTier::open(&folder).clear()?);
+    /// println!("removed {}", hydracache::DiskTier::open(&folder).clear()?);
     /// # Ok::<(), Box<dyn std::error::Error>>(())
     /// ```
     pub fn clear(&self) -> CacheResult<DiskUsage> {
@@ -92,8 +94,9 @@ impl DiskTier {
     /// As [`info`](Self::info).
     ///
     /// ```
+    /// # use hydracache_runtime as hydracache;
     /// # let folder = tempfile::tempdir()?;
-    /// println!("removed {}", hydracache_runtime::DiskTier::open(&folder).prune()?);
+    /// println!("removed {}", hydracache::DiskTier::open(&folder).prune()?);
     /// # Ok::<(), Box<dyn std::error::Error>>(())
     /// ```
     pub fn prune(&self) -> CacheResult<DiskUsage> {

@@ -75,7 +75,8 @@ const WATCH_EVERY: Duration = Duration::from_millis(20);
 /// - Files are read and written on the thread of the caller, also in async code.
 ///
 /// ```
-/// use hydracache_runtime::{CacheOptions, DiskTier, HydraCache};
+/// # use hydracache_runtime as hydracache;
+/// use hydracache::{CacheOptions, DiskTier, HydraCache};
 ///
 /// # let folder = tempfile::tempdir()?;
 /// # let folder = folder.path();
@@ -120,7 +121,8 @@ impl DiskTier {
     /// name of one folder.
     ///
     /// ```
-    /// let disk = hydracache_runtime::DiskTier::for_program("my-program")?.max_bytes(100 << 20);
+    /// # use hydracache_runtime as hydracache;
+    /// let disk = hydracache::DiskTier::for_program("my-program")?.max_bytes(100 << 20);
     /// # Ok::<(), hydracache_runtime::Error>(())
     /// ```
     pub fn for_program(program: &str) -> CacheResult<Self> {
