@@ -45,7 +45,7 @@ async fn advice(call: impl AsyncFn(u8) -> bool) -> Cures {
 async fn arguments_that_change_on_their_way_are_cured() {
     let before = advice(async |id| lossy(Lossy(id, true)).await).await;
     for (advised, after) in [
-        ("read back whole", advice(async |id| whole(Whole(id, true)).await).await),
+        ("serde round trip", advice(async |id| whole(Whole(id, true)).await).await),
         ("remove `loader`", advice(async |id| without_loader(Lossy(id, true)).await).await),
     ] {
         assert_cured("arguments_not_sent", advised, [&before, &after]);

@@ -26,7 +26,7 @@ pub(crate) async fn expect(browser: &Browser, picture: &str, patterns: &[&str]) 
 async fn a_sample_finds_the_write_without_an_attribute() {
     Browser::test_of(forgetful("10%"), async |browser| {
         browser.gather_traffic_for_picture().await;
-        let verdict = r"[1-9]\d* of \S+ checked answers were outdated";
+        let verdict = r"[1-9]\d* of \S+ checked answers were stale";
         expect(
             browser,
             "audit",
@@ -40,7 +40,7 @@ async fn a_sample_finds_the_write_without_an_attribute() {
 #[tokio::test]
 async fn a_dry_run_says_what_would_have_happened() {
     Browser::test_of(forgetful("dry-run"), async |browser| {
-        let verdict = r"[1-9]\S* of \S+ checked answers would have been outdated";
+        let verdict = r"[1-9]\S* of \S+ checked answers would have been stale";
         expect(
             browser,
             "dry-run",

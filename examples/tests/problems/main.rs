@@ -114,7 +114,7 @@ async fn each_problem_reaches_each_place_and_is_cured() {
     Browser::test_at(
         async || page_with(&warnings).await,
         async |browser, ()| {
-            let summary = format!("{old} mistakes can cause old values, {others} problems waste time.");
+            let summary = format!("{old} mistakes can cause stale values, {others} problems waste time.");
             browser.until(&format!("document.body.innerText.includes('{summary}')")).await;
             assert_shown(browser, &old_values).await;
             browser

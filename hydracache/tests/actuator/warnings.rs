@@ -50,7 +50,7 @@ async fn a_ttl_that_ends_before_the_next_use() {
             }
             let warning = warning(&client, "shop.rank").await.unwrap();
             assert_eq!(warning["kind"], "ttl_below_gap");
-            contains(&warning, "text", "its TTL of 1 s ends before the next use");
+            contains(&warning, "text", "its TTL of 1 s expires before the next use");
             contains(&warning, "cure", "HYDRACACHE_FUNCTIONS__SHOP_RANK__TTL=30s");
         })
         .await;

@@ -49,12 +49,12 @@ fn wrong_settings_name_their_cure() {
     let used = disk();
     let _first = used.clone().build();
     for (cache, settings, cure) in [
-        (local(), "disk = true", "name one, such as `.cache`"),
+        (local(), "disk = true", "specify one, such as `.cache`"),
         (local(), r#"disk = "C:\temp""#, "write `/` instead of `\\`"),
         (local(), "disk = '$HOME/cache'", "begin it with `~/`"),
-        (local(), "disk_max_bytes = '1GB'", "name one in the setting `disk`"),
+        (local(), "disk_max_bytes = '1GB'", "specify one in the setting `disk`"),
         (local().invalidation_bus(InMemoryInvalidationBus::default()), "disk = 'a'", "remove this setting"),
-        (local().tier(DiskTier::open("")), "", "name one, such as `.cache`"),
+        (local().tier(DiskTier::open("")), "", "specify one, such as `.cache`"),
         (disk(), "disk_max_bytes = 500", "use at least 1 MiB"),
         (used, "", "give each a clone of it"),
     ] {

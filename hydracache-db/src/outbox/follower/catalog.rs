@@ -62,8 +62,9 @@ impl Limitation {
     pub(super) fn explanation(&self) -> &'static str {
         match self {
             Self::MissingTriggers { .. } => {
-                "a table lacks its triggers, so writes that name it do not reach the caches; run \
-                 `install_triggers` again after replacing a table or adding a partition, or enable them if they are disabled"
+                "a table lacks its triggers, so writes that target it do not invalidate the caches; run \
+                 `install_triggers` again after replacing a table or adding a partition, or enable them if \
+                 they are disabled"
             }
             Self::PublicFunction { .. } => {
                 "any role may use the function of the triggers, and so write to the outbox; run \

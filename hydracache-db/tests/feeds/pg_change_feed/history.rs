@@ -228,7 +228,7 @@ async fn play(sharing: Sharing, seed: u64) {
     for runtime in &processes.runtimes {
         assert!(runtime.default_cache().stats().hits > 100, "the cache was hardly used");
         let problems = runtime.problems().concat();
-        assert!(!problems.contains("old values"), "{problems}");
+        assert!(!problems.contains("stale values"), "{problems}");
     }
 }
 

@@ -146,7 +146,7 @@ async fn a_missed_function_is_named_with_its_cure_until_the_triggers_reach_it() 
     assert_named(&problems, &["album_length", "last_track", "track_count", "whole_album"]);
     let text = problems.concat();
     assert!(text.contains(r#"`triggers::<Track>()?.with_tag("album:{album_id}")?`"#), "{text}");
-    assert!(text.contains("`all(track_count)`") && text.contains("state `track:*`"), "{text}");
+    assert!(text.contains("`all(track_count)`") && text.contains("declare `track:*`"), "{text}");
 
     let problems = program.migrate(tracks.with_tag("album:{album_id}").unwrap()).await;
     assert_named(&problems, &["track_count"]);

@@ -31,8 +31,10 @@ pub(super) fn changed(
         (Some(disk), "disk") => disk.moved_to(&setting.read(folder, problems)?),
         (Some(disk), _) => disk.clone().max_bytes(setting.read(Value::bytes, problems)?),
         (None, _) => {
-            problems
-                .push(finding!("{setting}: the cache has no folder", fix = "name one in the setting `disk`"));
+            problems.push(finding!(
+                "{setting}: the cache has no directory",
+                fix = "specify one in the setting `disk`"
+            ));
             return None;
         }
     };
@@ -55,8 +57,8 @@ fn folder(value: &super::value::Value) -> Result<std::path::PathBuf, Finding> {
     // A value such as `off` or `true` is meant as a switch, not as the name of a folder.
     if text.is_empty() || text.eq_ignore_ascii_case("none") || value.boolean().is_ok() {
         return Err(finding!(
-            "`{text}` is not a folder",
-            fix = "name one, such as `.cache`, or remove this setting"
+            "`{text}` is not a directory",
+            fix = "specify one, such as `.cache`, or remove this setting"
         ));
     }
     // In TOML, the `\t` of `"C:\temp"` is a tab. Bytes that are not UTF-8 were replaced when they were read.
@@ -69,7 +71,7 @@ fn folder(value: &super::value::Value) -> Result<std::path::PathBuf, Finding> {
     let path = std::path::PathBuf::from(text);
     let Ok(in_home) = path.strip_prefix("~") else { return Ok(path) };
     let Some(home) = std::env::home_dir() else {
-        return Err(finding!("the home folder is not known", fix = "write the whole path"));
+        return Err(finding!("the home directory is not known", fix = "write the whole path"));
     };
     Ok(home.join(in_home))
 }

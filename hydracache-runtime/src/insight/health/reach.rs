@@ -77,8 +77,8 @@ impl Reach {
         let invalidates = format!("{function} invalidates `{target}` each time{place}");
         match self {
             Self::Exact { has_entities: false } => format!(
-                "{invalidates}, before most entries are read again. If the value may be a little old, give it a `ttl` and \
-                 no invalidation"
+                "{invalidates}, before most entries are read again. If the value may be slightly stale, give \
+                 it a `ttl` and no invalidation"
             ),
             Self::Exact { has_entities: true } if by.is_trigger() => format!(
                 "{invalidates}, before most entries are read again. If the writes change columns that no cached value \
@@ -112,19 +112,20 @@ fn entity_where(is_wanted: impl Fn(&EntityDescriptor) -> bool) -> Option<&'stati
 fn narrowing(by: &InvalidatedBy, entity: &EntityDescriptor, narrower: Option<&str>) -> String {
     let name = entity.entity();
     let advice = match narrower {
-        Some(tag) => format!("If each depends only on rows with one such tag, state `{tag}` instead"),
+        Some(tag) => format!("If each depends only on rows with one such tag, declare `{tag}` instead"),
         None => {
-            "If each depends only on the rows of one parent, state a tag of that parent instead".to_owned()
+            "If each depends only on the rows of one parent, declare a tag of that parent instead".to_owned()
         }
     };
     if by.is_trigger() {
         return format!(
-            "The write of any `{name}` ends all entries. {advice}, and add it to the triggers with `with_tag`"
+            "A write to any `{name}` invalidates all entries. {advice}, and add it to the triggers with \
+             `with_tag`"
         );
     }
     let not_all = entity.collection().map(|all| format!(", but not `{all}`")).unwrap_or_default();
     format!(
-        "The write of any `{name}` ends all entries. {advice}. With that narrower tag, each write of a row must name its \
-         old and its new one{not_all}"
+        "A write to any `{name}` invalidates all entries. {advice}. With that narrower tag, each write must \
+         invalidate the row's old and new tag{not_all}"
     )
 }

@@ -36,7 +36,7 @@ const CHEAP_MS: f64 = 0.000_5;
 const ROUND_TRIP_MS: f64 = 0.05;
 
 const MAY_LAG: &str =
-    "If it may lag behind them, add `independent` and a `ttl`, or put single calls into `untracked(..)`";
+    "If it may lag behind them, add `independent` and a `ttl`, or wrap individual calls in `untracked(..)`";
 
 /// Something that is wrong with a function.
 #[derive(Debug, Clone, PartialEq, Serialize)]
@@ -122,7 +122,8 @@ fn loads_fail(facts: &Facts<'_>) -> Option<Warning> {
 /// The advice never suggests stale values without `stale_if`. An error may be a refusal, and a stale value in
 /// its place would let a disabled user in.
 fn cure_of_failures(site: Option<&'static CallSite>) -> String {
-    const ANSWERS: &str = "An answer such as \"not found\" or \"not allowed\" is no failure: mark its error with `expected_error`";
+    const ANSWERS: &str = "An answer such as \"not found\" or \"not allowed\" is not a failure: mark its \
+                           error with `expected_error`";
     let Some(site) = site else {
         return format!(
             "{ANSWERS}. To return the last value in an outage, set both `stale_on_loader_error` and `stale_if` in the `RefreshOptions`"
@@ -148,7 +149,7 @@ fn never_called(facts: &Facts<'_>) -> Option<Warning> {
     if !is_unused {
         return None;
     }
-    let text = "Not called since the start".to_owned();
+    let text = "Not called since startup".to_owned();
     let cure = "Dead code, or a path that no request takes".to_owned();
     Some(facts.warning(Severity::Hint, "never_called", text, cure))
 }
@@ -212,7 +213,7 @@ fn never_expires_in_use(facts: &Facts<'_>) -> Option<Warning> {
     // With ten times the mean gap, an entry lives for about ten uses.
     let better = round_up(gap * 10.0);
     let hit = if totals.hits * 100 < totals.calls { "Never" } else { "Rarely" };
-    let text = format!("{hit} hit: its TTL of {ttl} ends before the next use");
+    let text = format!("{hit} hit: its TTL of {ttl} expires before the next use");
     let variable = variable_of_function(
         facts.subject.state()?.prefix_of_variables(),
         facts.subject.site()?.name(),
@@ -282,7 +283,7 @@ fn ended_by_inner_values(facts: &Facts<'_>) -> Option<Warning> {
         return None;
     }
     let latest = facts.because.as_ref().map(|because| format!(": lately {because}")).unwrap_or_default();
-    let text = format!("Hardly hits, because the cached values that it reads keep changing{latest}");
+    let text = format!("Rarely hits, because the cached values that it reads keep changing{latest}");
     Some(facts.warning(Severity::Warning, "ended_by_inner_values", text, MAY_LAG.to_owned()))
 }
 
@@ -293,7 +294,7 @@ fn cheap_load(facts: &Facts<'_>) -> Option<Warning> {
     if load == 0.0 || load >= CHEAP_MS || totals.finished_loads < FEWEST_CALLS {
         return None;
     }
-    let text = format!("Loading takes {}, less than a look-up", spell(load * 1e6));
+    let text = format!("Loading takes {}, less than a lookup", spell(load * 1e6));
     let entries = facts.share.map_or(0, |share| share.entries);
     let cure = format!("Remove `#[cached]`: it also frees {entries} entries");
     Some(facts.warning(Severity::Hint, "load_cheaper_than_lookup", text, cure))

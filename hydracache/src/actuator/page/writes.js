@@ -10,7 +10,7 @@ const ASKS = {
   bypass: {
     route: ({ name }) => [`functions/${name}/bypass`, { for_s: 600 }],
     title: 'Bypass the cache for',
-    text: () => 'Every call runs the function itself. The cache comes back after 10 minutes, or when you say so.',
+    text: () => 'Every call runs the function itself. Caching resumes after 10 minutes, or when you end the bypass.',
     run: () => 'Bypass for 10 minutes',
   },
   resume: {
@@ -24,8 +24,8 @@ const ASKS = {
     title: 'Refresh',
     text: (entries, { background }) =>
       background
-        ? `The next call of each of ${entries} loads it again in the background, and gets the present value.`
-        : `This ends the TTL of ${entries}. The next call of each waits until it is loaded again.`,
+        ? `The next call of each of ${entries} loads it again in the background, and gets the current value.`
+        : `This expires ${entries}. The next call of each waits until it is loaded again.`,
     run: (entries) => `Refresh ${entries}`,
   },
   invalidate: {
@@ -45,7 +45,7 @@ const ASKS = {
   key: {
     route: ({ cache, target }) => [`caches/${cache}/invalidate`, { key: target }],
     title: 'Invalidate',
-    text: () => 'It goes on every node, and the next call loads it again.',
+    text: () => 'It is removed on every node, and the next call loads it again.',
     run: () => 'Invalidate this key',
     danger: true,
   },
@@ -98,7 +98,7 @@ function askToken(argument) {
       h(
         'p',
         null,
-        hasToken() ? 'That token was refused.' : 'The application wants a token before anything is changed.',
+        hasToken() ? 'That token was refused.' : 'The application requires a token before anything is changed.',
       ),
       h('input', { autocomplete: 'username', value: 'hydracache', hidden: true }), // For password managers.
       h('div', { class: 'field' }, field),
@@ -128,6 +128,6 @@ export async function confirm() {
     const answer = await post(path, parameters);
     say(answer.error ? `That failed: ${answer.detail}` : done);
   } catch {
-    say('That failed. Look at the log of the application.');
+    say('That failed. Check the application log.');
   }
 }

@@ -81,8 +81,8 @@ async fn with_lists(list: fn(u64) -> Vec<Bill>) -> Cures {
 #[tokio::test]
 async fn lists_that_any_row_ends_are_cured_by_the_tag_of_the_derive() {
     let (before, after) = (with_lists(open_list).await, with_lists(narrow_list).await);
-    assert_cured("invalidated_often", "state `payer:{payer}`", [&before, &after]);
-    assert!(before["invalidated_often"].contains("its old and its new"), "{before:?}");
+    assert_cured("invalidated_often", "declare `payer:{payer}`", [&before, &after]);
+    assert!(before["invalidated_often"].contains("old and new tag"), "{before:?}");
 }
 
 #[tokio::test]

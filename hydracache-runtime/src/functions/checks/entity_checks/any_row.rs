@@ -47,8 +47,8 @@ pub(in crate::functions) fn check_writes(problems: &Problems) {
             if collection_of_any_row(tag).is_none() && is_only_on_single_rows(name) {
                 let write = write.first_attribute();
                 let finding = finding!(
-                    "{write} invalidates `{tag}`, which does not reach the tags of single rows",
-                    fix = "give a derived `{name}` a `collection`, or name the functions with `all(..)`"
+                    "{write} invalidates `{tag}`, which does not cover the tags of individual rows",
+                    fix = "give a derived `{name}` a `collection`, or list the functions with `all(..)`"
                 );
                 report(problems, ProblemKind::UnknownTag, write.function(), &finding);
             }
@@ -83,7 +83,7 @@ fn misspelled(site: &CallSite, name: &str) -> Option<Finding> {
     }
     let meant = entities.iter().find(|entity| resembles(name, entity))?.entity();
     Some(finding!(
-        "{site} states `{name}:*`, but no entity and no annotated write has that name",
+        "{site} declares `{name}:*`, but no entity and no annotated write has that name",
         fix = "write `{meant}:*`. If a trigger or code without attributes invalidates such tags, add \
                `.expect_tag(\"{name}:*\")` to the runtime builder"
     ))

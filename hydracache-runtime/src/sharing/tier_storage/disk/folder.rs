@@ -141,7 +141,7 @@ impl Folder {
     /// The last way to make an invalidation final: removes the table of markers, which ends all values.
     fn drop_all_values(&self, cause: &io::Error) -> io::Result<()> {
         let dropped = remove(&self.path.join(markers::FILE));
-        let effect = if dropped.is_ok() { "all values are dropped" } else { "old values may return" };
+        let effect = if dropped.is_ok() { "all values are dropped" } else { "stale values may return" };
         self.problems
             .add(&with_cure(cause).prefixed(format_args!("an invalidation has failed, so {effect}: ")));
         dropped
@@ -267,8 +267,8 @@ impl Folder {
         let is_small = |files: Arc<Files>| 16 * files.markers.bytes() <= markers::bytes_for(self.max_bytes);
         if self.open_files().is_some_and(is_small) {
             all.push(format!(
-                "`{path}` was created with a much smaller `max_bytes`, so invalidations also end values that \
-                 they do not concern; delete it"
+                "`{path}` was created with a much smaller `max_bytes`, so invalidations also remove \
+                 unrelated values; delete it"
             ));
         }
         all

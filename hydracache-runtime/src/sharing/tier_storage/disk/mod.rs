@@ -127,12 +127,13 @@ impl DiskTier {
     /// ```
     pub fn for_program(program: &str) -> CacheResult<Self> {
         let refuse =
-            |why| Error::new(ErrorKind::Configuration, format!("`{program}` gets no cache folder: {why}"));
+            |why| Error::new(ErrorKind::Configuration, format!("`{program}` gets no cache directory: {why}"));
         if Path::new(program).file_name().is_none_or(|name| name != program) {
             return Err(refuse("pass a name such as `my-program`, or a path to `DiskTier::open`"));
         }
         let folders = etcetera::base_strategy::choose_native_strategy();
-        let folders = folders.map_err(|_| refuse("the home folder of the user is not known; set `HOME`"))?;
+        let folders =
+            folders.map_err(|_| refuse("the home directory of the user is not known; set `HOME`"))?;
         Ok(Self::open(folders.cache_dir().join(program)))
     }
 
@@ -183,7 +184,10 @@ impl Tier for DiskTier {
 
     fn check(&self) -> CacheResult<()> {
         let problem = if self.path.as_os_str().is_empty() {
-            finding!("the folder of the disk tier is empty text", fix = "name one, such as `.cache`")
+            finding!(
+                "the directory of the disk tier is an empty string",
+                fix = "specify one, such as `.cache`"
+            )
         } else if self.max_bytes < LEAST_MAX_BYTES {
             let bytes = self.max_bytes;
             finding!(

@@ -118,7 +118,7 @@ impl FolderLock {
                 Some(Err(io::Error::new(
                     io::ErrorKind::TimedOut,
                     finding!(
-                        "another process holds the lock of the folder",
+                        "another process holds the lock on the directory",
                         fix = "resume or end that process"
                     ),
                 )))

@@ -27,7 +27,7 @@ function loading(loads, { cluster }) {
     { label: 'Function', kind: 'wide', cell: (load) => functionLink(load.function) },
     { label: 'Age', kind: 'number', cell: (load) => duration(load.age_ms) },
     {
-      label: 'Against the usual',
+      label: 'Compared with usual',
       kind: 'bars wider',
       cell: (load) =>
         h(
@@ -44,7 +44,7 @@ function loading(loads, { cluster }) {
         load.state === 'caller_gone'
           ? h(
               'span',
-              { class: 'badge', title: 'Whoever asked has gone; the load finishes in the background' },
+              { class: 'badge', title: 'The caller has gone; the load finishes in the background' },
               'caller gone',
             )
           : count(load.waiting),

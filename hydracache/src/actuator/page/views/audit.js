@@ -6,7 +6,7 @@ import { count, period, spell } from '../format.js';
 
 export function audit({ dry_run: isDry, checked, outdated, inconclusive, functions }, coverage, { totals, window_s: window }) {
   const were = isDry ? 'would have been' : 'were';
-  const verdict = `${count(outdated)} of ${count(checked)} checked answers ${were} outdated.`;
+  const verdict = `${count(outdated)} of ${count(checked)} checked answers ${were} stale.`;
   const open = inconclusive > 0 && ` ${count(inconclusive)} could not be decided.`;
   const effect = totals.saved_ms < 0 ? 'added' : 'saved';
   const saving = ` The cache would have ${effect} ${spell(Math.abs(totals.saved_ms))} of waiting ${period(window)}.`;
@@ -27,13 +27,13 @@ const finding = ({ name, checked, outdated, max_age_s: age, latest }) =>
     'error',
     [
       code(shortName(name)),
-      ` had ${count(outdated)} of ${count(checked)} answers outdated, up to ${spell(age * 1000)} old.`,
+      ` had ${count(outdated)} of ${count(checked)} answers stale, up to ${spell(age * 1000)} old.`,
       ' The latest is ',
       keyLink(latest.key),
       latest.parts.length > 0 && [', where ', code(latest.parts[0]), ' differs'],
     ],
     `Likely cause: ${latest.likely_write}.`,
-    `Cure: ${latest.cure}.`,
+    `Fix: ${latest.cure}.`,
   );
 
 const notRepeatable = ({ name }) =>

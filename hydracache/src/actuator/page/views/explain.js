@@ -80,10 +80,10 @@ function headline({ state, reason, entry, now, tags, last_lookup: last }) {
     return `In memory for at most ${spell(entry.provisional_until - now)} more: its source may still lack the latest write.`;
   if (state === 'fresh' && !entry.fresh_until) return 'In memory, without a time limit.';
   if (state === 'fresh') return `In memory, and fresh for another ${spell(entry.fresh_until - now)}.`;
-  if (state === 'stale') return `In memory, but out of date for ${spell(now - entry.fresh_until)}: reloading fails.`;
+  if (state === 'stale') return `In memory, but expired for ${spell(now - entry.fresh_until)}: reloading fails.`;
   if (state === 'loading') return 'Not in memory yet: it is loading.';
   if (!entry)
-    return reason ? `Not in memory. ${REASONS[reason][1]}` : 'Not in memory, and never asked for since the start.';
+    return reason ? `Not in memory. ${REASONS[reason][1]}` : 'Not in memory, and not requested since startup.';
   const culprit = tags.find((tag) => tag.invalidated_at === entry.removed_at);
   const cause = culprit
     ? ['the tag ', code(culprit.tag), ' was invalidated']
@@ -148,7 +148,7 @@ const SOURCES = {
   tier: 'Taken from the second tier',
   peer: 'Taken from its owner',
 };
-const LOOKUPS = { hit: 'Last look-up: hit', miss: 'Last look-up: miss', stale: 'Last look-up: got the old value' };
+const LOOKUPS = { hit: 'Last lookup: hit', miss: 'Last lookup: miss', stale: 'Last lookup: got the expired value' };
 
 const moment = ({ at, kind, text, note }, now) =>
   h(
@@ -180,7 +180,7 @@ function tagTable(tags, entry, now) {
 
 const COPIES = {
   stored: 'Holds a valid copy',
-  outdated: 'Holds an outdated copy, which is not used',
+  outdated: 'Holds a stale copy, which is not used',
   absent: 'Has no copy',
 };
 
@@ -189,7 +189,7 @@ const about = ({ function: name, cache, owner, tier, ttl_ms: ttl }) =>
     { question: 'Where does it belong?' },
     facts(
       [
-        ['Function', name ? functionLink(name) : 'None: stored by hand'],
+        ['Function', name ? functionLink(name) : 'None: stored with the manual API'],
         ['Cache', cache],
         ['TTL', ttl > 0 && spell(ttl)],
         ['Owner', owner?.node, owner?.why],

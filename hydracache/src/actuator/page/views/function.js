@@ -32,7 +32,7 @@ function neighbours({ reads, reads_keys: keys, read_by: readers }) {
   return (
     rows.length > 0 &&
     area(
-      { question: 'What is it made of?', answer: 'An invalidation of a value also ends those that have read it.' },
+      { question: 'What is it made of?', answer: 'Invalidating a value also invalidates the values computed from it.' },
       facts(rows.map(([term, all]) => [term, all.map((one, at) => [at > 0 && ', ', one])]), 'rows'),
     )
   );
@@ -61,7 +61,7 @@ function heading(fn, health, ui) {
             h('b', { class: 'lost' }, spell(fn.lost_ms)),
             ` lost ${period(fn.window_s)}.`,
           )
-        : h('p', { class: 'because' }, 'Not called since the start.'),
+        : h('p', { class: 'because' }, 'Not called since startup.'),
       sharingCost(fn),
       warning &&
         h(
@@ -84,12 +84,12 @@ function heading(fn, health, ui) {
   );
 }
 
-const usual = (ratio, before) => (Math.abs(ratio - before) > 0.02 ? `, ${percent(before)} since the start` : '');
+const usual = (ratio, before) => (Math.abs(ratio - before) > 0.02 ? `, ${percent(before)} since startup` : '');
 
 function misses(fn) {
   const reasons = reasonsOf(fn);
   if (!reasons.length)
-    return area({ question: 'Why did it miss?', answer: fn.calls ? 'It did not.' : 'It was never asked.' });
+    return area({ question: 'Why did it miss?', answer: fn.calls ? 'It did not.' : 'It was never called.' });
   const [[top, most]] = reasons;
   const columns = [
     { label: 'Reason', cell: ([reason]) => REASONS[reason][0] },
@@ -105,7 +105,7 @@ function misses(fn) {
 
 function ttl({ reloads, ttl_ms: ttlMs, missed, misses: all, calls }) {
   const question = 'Is the TTL right?';
-  if (!ttlMs) return area({ question, answer: 'There is none: entries go when they are invalidated or evicted.' });
+  if (!ttlMs) return area({ question, answer: 'There is none: entries stay until they are invalidated or evicted.' });
   if (missed.first > calls * 0.9)
     return area({ question, answer: 'No TTL would help: hardly any key is asked for twice.' });
   if (missed.first > all * 0.9)
@@ -136,14 +136,14 @@ function ttl({ reloads, ttl_ms: ttlMs, missed, misses: all, calls }) {
 /** Where invalidations remove most entries, the TTL is not what to change. */
 const tagAnswer = (same) =>
   same > 0.5
-    ? 'It hardly matters: entries are invalidated long before it ends, and most had not changed. A narrower tag would keep them.'
-    : 'It hardly matters: entries are invalidated long before it ends, and rightly so.';
+    ? 'It hardly matters: entries are invalidated long before they expire, and most had not changed. A narrower tag would keep them.'
+    : 'It hardly matters: entries are invalidated long before they expire, and rightly so.';
 
 function ttlAnswer(same, gap, ttlMs) {
   if (gap > ttlMs) return `No. Entries expire after ${spell(ttlMs)}, before they are used again.`;
   if (same > 0.8) return 'It could be longer: most reloads returned the value that was already there.';
   return same < 0.2
-    ? 'Check it: values change faster than they are reloaded, so callers may see old ones.'
+    ? 'Check it: values change faster than they are reloaded, so callers may see stale ones.'
     : 'Yes. Reloads often bring a new value, and entries live long enough to be used.';
 }
 
@@ -151,7 +151,7 @@ function invalidators({ invalidated_by: list, reads, reads_keys: keys }) {
   const question = 'What invalidates it?';
   if (!list.length && reads.length + keys.length > 0)
     return area({ question, answer: 'Whatever invalidates the values that it reads.' });
-  if (!list.length) return area({ question, answer: 'Nothing. Entries go when their TTL ends.' });
+  if (!list.length) return area({ question, answer: 'Nothing. Entries stay until their TTL expires.' });
   const columns = [
     { label: 'Function', cell: (each) => [h('span', { class: 'name' }, each.function), ' ', place(each)] },
     { label: 'Clears', kind: 'wide', cell: (each) => code(each.target) },
@@ -230,7 +230,7 @@ function actions(fn, root) {
       h(
         'p',
         { class: 'quiet' },
-        'This page is read-only. Hand the actuator an authoriser to bypass, refresh and invalidate from here: ',
+        'This page is read-only. Give the actuator an authoriser to bypass, refresh and invalidate from here: ',
         code('.writes(BearerToken::new(…))'),
       ),
     );

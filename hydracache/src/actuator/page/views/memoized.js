@@ -40,7 +40,7 @@ export function memoized(list, { writes, level }) {
     {
       question: 'How often do memoized functions hit?',
       answer: summary(list),
-      aside: h('span', { class: 'quiet' }, `${plural(list.length, 'function')} since the start`),
+      aside: h('span', { class: 'quiet' }, `${plural(list.length, 'function')} since startup`),
       level,
     },
     table({

@@ -37,7 +37,7 @@ const used = (cache) =>
 const TIMES = { 0.5: 'Half', 1: 'Now', 2: 'Twice', 4: 'Four times' };
 
 const ownSizeHint = () =>
-  h('p', { class: 'quiet' }, prose('To give one function room of its own, set its `max_capacity` or `max_bytes`.'));
+  h('p', { class: 'quiet' }, prose('To give one function its own capacity, set its `max_capacity` or `max_bytes`.'));
 
 function whatIf(cache) {
   const question = 'What would more memory bring?';
@@ -86,8 +86,8 @@ function advice(sizes) {
   const [half, now, twice, four] = [at(0.5), at(1), at(2), at(4)];
   const spared = (from, to) => (from.misses_per_s - to.misses_per_s) / from.misses_per_s;
   if (spared(now, twice) > 0.1) {
-    const more = spared(twice, four) > 0.1 ? 'Four times spares more still.' : 'Beyond that it adds little.';
-    return `Twice the size would spare ${percent(spared(now, twice), 0)} of the misses. ${more}`;
+    const more = spared(twice, four) > 0.1 ? 'Four times the size would avoid even more.' : 'Beyond that it adds little.';
+    return `Twice the size would avoid ${percent(spared(now, twice), 0)} of the misses. ${more}`;
   }
   if (spared(half, now) < 0.05) return 'Nothing, and half the size would do.';
   return 'Little. Almost everything that is asked for again already fits.';

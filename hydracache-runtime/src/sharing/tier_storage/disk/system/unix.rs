@@ -74,7 +74,7 @@ impl Root {
         // Otherwise a user could lead root to a folder of the system.
         if named.uid() != 0 && named.uid() != found.uid() {
             return Err(refusal(finding!(
-                "it is a link to a folder of another user",
+                "it is a link to another user's directory",
                 fix = "remove the link"
             )));
         }
@@ -124,7 +124,7 @@ fn check_owner(found: &Metadata) -> io::Result<()> {
     }
     Err(refusal(finding!(
         "it belongs to the user {owner}",
-        fix = "name a folder of your own, or let root `chown -R` it"
+        fix = "choose a directory that you own, or let root `chown -R` it"
     )))
 }
 
