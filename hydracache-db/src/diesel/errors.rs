@@ -12,8 +12,8 @@ impl From<Error> for DbError {
 }
 
 impl From<DbError> for Error {
-    /// Restores the error of Diesel as far as possible. It cannot always be moved out, because several callers may
-    /// share it.
+    /// Restores the error of Diesel as far as possible. It cannot always be moved out, because several
+    /// callers may share it.
     ///
     /// `DatabaseError` keeps its kind and details, so a program can still retry after a serialization
     /// failure. Errors without a counterpart in Diesel become a

@@ -60,7 +60,8 @@ fn working_form(tag: DeclaredTag, entity: &EntityDescriptor) -> Option<String> {
     }
 }
 
-/// Whether a placeholder is named like the id of a user: `id`, `key`, `user`, `user_id`, `user.id` or `result.id`.
+/// Whether a placeholder is named like the id of a user: `id`, `key`, `user`, `user_id`, `user.id` or
+/// `result.id`.
 fn is_id(value: &str, entity: &EntityDescriptor) -> bool {
     let field = value.strip_prefix(entity.entity()).or(value.strip_prefix("result")).unwrap_or(value);
     let field = field.trim_start_matches(['.', '_']);
