@@ -12,6 +12,7 @@ const TABLE: &str = "figures.md";
 const PACKAGE: &str = "later_workloads";
 
 const DEPENDENCIES: &str = r#"
+cap.workspace = true
 fastrand.workspace = true
 futures-util.workspace = true
 hydracache.workspace = true

@@ -95,7 +95,7 @@ pub(crate) async fn absent_without_writes() -> Figures {
 }
 
 /// While this query runs, the other replica changes five carts.
-async fn slow_query(meter: &Meter, other: &Runtime) -> impl Iterator<Item = u64> {
+pub(crate) async fn slow_query(meter: &Meter, other: &Runtime) -> impl Iterator<Item = u64> {
     meter.load();
     let (other, first) = (other.clone(), 5 * meter.loads().1);
     let writes = async move {

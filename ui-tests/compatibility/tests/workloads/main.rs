@@ -4,8 +4,10 @@
 //! `a0119037`. `HYDRACACHE_WORKLOAD=hosts` runs only the workloads whose name contains this text.
 #![allow(clippy::unwrap_used, reason = "a test that panics fails")]
 
+mod busy_redis;
 mod computations;
 mod entities;
+mod large_values;
 mod meter;
 mod refreshes;
 mod replicas;
@@ -24,6 +26,9 @@ use table::{TODAY, Table};
 type Workload = (&'static str, fn() -> Figures);
 
 const WORKLOADS: &[Workload] = &[
+    // These two count the heap of the process, so they run before others have started any threads.
+    ("entity of 500 rows with 1,000 callers", large_values::many_callers),
+    ("1,000 entities share an `Arc` of 500 rows", large_values::shared_arc),
     ("shop", || shop::run(Plain, Memory)),
     ("shop, Redis", || shop::run(Plain, Redis)),
     ("shop with the derive", || shop::run(Derived, Memory)),
@@ -37,6 +42,8 @@ const WORKLOADS: &[Workload] = &[
     ("list beside other writes, Redis", entities::list_beside_writes),
     ("list with a closure for tags, Redis", entities::tagged_list_beside_writes),
     ("list of 500 rows, Redis", entities::long_list),
+    ("lists on 8 replicas, busy Redis", busy_redis::lists),
+    ("inner rows on 8 replicas, busy Redis", busy_redis::inner_rows),
     ("post with its author, Redis", entities::posts_with_authors),
     ("write that stores and invalidates", || writes::store_and_invalidate(Memory)),
     ("write that stores and invalidates, Redis", || writes::store_and_invalidate(Redis)),

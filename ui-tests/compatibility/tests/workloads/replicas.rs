@@ -32,16 +32,22 @@ pub(crate) struct Replicas {
 
 impl Replicas {
     pub(crate) async fn start(place: Place) -> Self {
-        let clock = ManualClock::new();
-        let local = || HydraCache::local().clock(clock.clone());
-        if place == Place::Memory {
-            let runtimes = vec![Runtime::builder().cache(local()).build().unwrap()];
-            return Self { runtimes, clock, server: None };
+        if place == Place::Redis {
+            return Self::on_redis(2).await;
         }
-        let (server, mut runtimes) = (Server::start(), Vec::new());
-        for _ in 0..2 {
+        let clock = ManualClock::new();
+        let runtime = Runtime::builder().cache(HydraCache::local().clock(clock.clone())).build().unwrap();
+        Self { runtimes: vec![runtime], clock, server: None }
+    }
+
+    pub(crate) async fn on_redis(count: usize) -> Self {
+        let clock = ManualClock::new();
+        let server = Server::start();
+        let mut runtimes = Vec::new();
+        for _ in 0..count {
+            let local = HydraCache::local().clock(clock.clone());
             let tier = RedisTier::connect(server.url());
-            let cache = local().tier(tier).tier_timeout(HUNG).near_lease(LEASE).build();
+            let cache = local.tier(tier).tier_timeout(HUNG).near_lease(LEASE).build();
             until_connected(&cache).await;
             runtimes.push(Runtime::builder().cache(cache).build().unwrap());
         }
@@ -57,10 +63,12 @@ impl Replicas {
         answer
     }
 
-    /// Also waits until the other replica knows of the write.
+    /// Also waits until the other replicas know of the write.
     pub(crate) async fn write(&self, request: usize, call: impl Future) {
         self.read(request, call).await;
-        self.runtimes[(request + 1) % self.runtimes.len()].catch_up().await.unwrap();
+        for other in 1..self.runtimes.len() {
+            self.runtimes[(request + other) % self.runtimes.len()].catch_up().await.unwrap();
+        }
     }
 
     /// Those of a healthy program.

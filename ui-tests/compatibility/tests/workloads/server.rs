@@ -38,8 +38,16 @@ impl Server {
     }
 
     pub(crate) fn commands(&self) -> u64 {
+        self.statistic("total_commands_processed")
+    }
+
+    pub(crate) fn traffic_bytes(&self) -> u64 {
+        self.statistic("total_net_input_bytes") + self.statistic("total_net_output_bytes")
+    }
+
+    fn statistic(&self, name: &str) -> u64 {
         let info: InfoDict = redis::cmd("INFO").arg("stats").query(&mut self.connect().unwrap()).unwrap();
-        info.get("total_commands_processed").unwrap()
+        info.get(name).unwrap()
     }
 
     /// The hours that each key with an expiry has left, rounded up.
