@@ -35,8 +35,8 @@ fn edit(file: &str, change: impl FnOnce(&str) -> Option<String>) -> Result<Strin
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join(file);
     let shown = path.display();
     let text = fs::read_to_string(&path).map_err(|error| format!("cannot read {shown}: {error}"))?;
-    let text =
-        change(&text).ok_or_else(|| format!("{shown} needs `{BEGIN}`, `{END}` and the rows `shapes` and `blocking`"))?;
+    let text = change(&text)
+        .ok_or_else(|| format!("{shown} needs `{BEGIN}`, `{END}` and the rows `shapes` and `blocking`"))?;
     fs::write(&path, &text).map_err(|error| format!("cannot write {shown}: {error}"))?;
     Ok(text)
 }

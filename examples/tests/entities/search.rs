@@ -10,6 +10,7 @@ use hydracache::prelude::*;
 struct Cycle(&'static str, &'static AtomicUsize);
 
 impl Debug for Cycle {
+    #[expect(clippy::recursive_format_impl, reason = "the search must end this recursion")]
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.1.fetch_add(1, Ordering::SeqCst);
         write!(f, "{}{self:?})", self.0)
