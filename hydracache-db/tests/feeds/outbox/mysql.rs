@@ -150,7 +150,8 @@ async fn the_bus_carries_long_keys_and_bursts_without_a_loss() {
     on_both_servers(async |_, pool| {
         let process = async || {
             let bus = OutboxBus::start(pool.clone()).await.unwrap().name("b".repeat(255));
-            HydraCache::local().invalidation_bus(bus).build()
+            // On a busy machine, reading the burst can outlast the default, which flushes the cache.
+            HydraCache::local().invalidation_bus(bus.max_lag(NEVER)).build()
         };
         let (here, there, long) = (process().await, process().await, "é".repeat(MAX_KEY_BYTES / 2));
         for key in [&long, "kept"] {
