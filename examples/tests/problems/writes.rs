@@ -63,6 +63,54 @@ pub(crate) async fn composite_id(cured: bool) -> Runtime {
     runtime
 }
 
+/// Two segments after the name of an entity, but the tag of other data.
+fn a_tag_for_a_pair_of_rows_works() -> bool {
+    #[derive(Clone, HydraCacheEntity)]
+    #[hydracache(entity = "courier")]
+    struct Courier(#[hydracache(id)] u64);
+    #[cached]
+    fn courier(id: u64) -> Courier {
+        Courier(id)
+    }
+    #[cached(tags = ["courier:{viewer}:{id}"])]
+    fn rating(viewer: u64, id: u64) -> u64 {
+        read()
+    }
+    #[invalidates(tags = ["courier:{viewer}:{id}"])]
+    fn rate(viewer: u64, id: u64) {}
+
+    is_reached(|| rating(1, courier(7).0), || rate(1, 7))
+}
+
+mod archive {
+    pub(super) struct Buyers;
+
+    #[hydracache::cached_impl]
+    impl Buyers {
+        #[hydracache::cached(name = "archive.total", tags = ["buyers"])]
+        pub(super) fn total() -> u64 {
+            super::read()
+        }
+    }
+}
+
+/// The target is imported under another name, and a nearer type has a method with its name.
+fn a_target_behind_an_alias_works() -> bool {
+    use self::archive::Buyers as Archived;
+    struct Stock;
+    #[hydracache::cached_impl]
+    impl Stock {
+        #[hydracache::cached(name = "stock.total")]
+        fn total() -> u64 {
+            7
+        }
+    }
+    #[invalidates(all(Archived::total), tags = ["buyer:{id}"])]
+    fn retire(id: u64) {}
+
+    is_reached(Archived::total, || retire(Stock::total()))
+}
+
 pub(crate) async fn tenant_before_id(cured: bool) -> Runtime {
     #[invalidates(tags = ["buyer:{shop}:{id}"])]
     fn planted_rename(shop: u8, id: u64) {}
@@ -81,6 +129,7 @@ pub(crate) async fn tenant_before_id(cured: bool) -> Runtime {
     assert!(is_reached(|| address(1, 8), || planted_relocate(1, 8)));
     assert!(!is_reached(|| buyer(8).1, || planted_relocate(1, 8)));
     assert!(runtime.problems().concat().contains("planted_relocate"));
+    assert!(a_tag_for_a_pair_of_rows_works());
     runtime
 }
 
@@ -114,6 +163,7 @@ pub(crate) async fn join(cured: bool) -> Runtime {
     assert!(is_reached(|| list()[0].0, import));
     assert_eq!(is_reached(|| list()[0].0, || block(7)), cured);
     assert!(is_reached(count, || sign_up(8)));
+    assert!(a_target_behind_an_alias_works());
     runtime
 }
 

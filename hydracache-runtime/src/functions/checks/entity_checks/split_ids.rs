@@ -2,21 +2,24 @@
 //! so they miss the row.
 
 use crate::functions::descriptors::declared_tag::DeclaredTag;
-use crate::functions::descriptors::tag_template::{Overlap, placeholders};
+use crate::functions::descriptors::tag_template::{Overlap, TagTemplate, placeholders};
 use crate::functions::entity::EntityDescriptor;
 use crate::functions::links::Write;
 use crate::functions::submitted;
 use crate::problem::{Finding, finding};
 
-/// Describes such a write, if it misses a function whose values contain the row.
-pub(super) fn misses_its_row(write: Write, entity: &EntityDescriptor) -> Option<Finding> {
+/// Describes such a write, if it misses a function whose values contain the row. `manual` are the tags of
+/// code without attributes.
+pub(super) fn misses_its_row(write: Write, entity: &EntityDescriptor, manual: &[String]) -> Option<Finding> {
     let name = entity.entity();
-    let (tag, working) = write.tags().find_map(|tag| Some((tag.written, working_form(tag, entity)?)))?;
+    let is_expected = |tag: &DeclaredTag| manual.iter().any(|text| TagTemplate::new(text) == tag.template());
+    let mut unexpected = write.tags().filter(|tag| !is_expected(tag));
+    let (tag, working) = unexpected.find_map(|tag| Some((tag.written, working_form(tag, entity)?)))?;
     let missed = submitted::functions().iter().find(|site| {
         let carried = site.carried_tags();
         site.contains_rows_of(name)
             && !site.shares_entries()
-            && write.target_for(site).is_none()
+            && !write.may_target(site)
             && write.tags().all(|tag| tag.invalidates(&carried) <= Overlap::IfValueHasColon)
     })?;
     let write = write.first_attribute();
@@ -35,7 +38,8 @@ fn working_form(tag: DeclaredTag, entity: &EntityDescriptor) -> Option<String> {
     let name = entity.entity();
     let values: Vec<_> = placeholders(tag.written).collect();
     let [first, .., last] = values[..] else { return None };
-    if is_id(first, entity) {
+    let has_tenant = first.contains(entity.tenant_field().unwrap_or("tenant"));
+    if is_id(first, entity) || (!has_tenant && is_tag_of_other_data(tag, name)) {
         return None;
     }
     let fixed = tag.template().fixed_text();
@@ -46,7 +50,6 @@ fn working_form(tag: DeclaredTag, entity: &EntityDescriptor) -> Option<String> {
         let parts = values.join(", &");
         return Some(format!("`for id in [(&{parts})] {{ tags = [\"{name}:{{id}}\"] }}` to the attribute"));
     }
-    let has_tenant = first.contains(entity.tenant_field().unwrap_or("tenant"));
     let is_row_after_prefix = if has_only_values {
         // A `String` id may itself be `acme:7`, which the tag does match.
         has_tenant || id_type != "String"
@@ -58,6 +61,12 @@ fn working_form(tag: DeclaredTag, entity: &EntityDescriptor) -> Option<String> {
     } else {
         None
     }
+}
+
+/// Whether a function without such rows declares the tag, as `may_see` does with `user:{viewer}:{id}`.
+fn is_tag_of_other_data(tag: DeclaredTag, entity: &str) -> bool {
+    let mut others = submitted::functions().iter().filter(|site| !site.contains_rows_of(entity));
+    others.any(|site| site.declared_templates().contains(&tag.template()))
 }
 
 /// Whether a placeholder is named like the id of a user: `id`, `key`, `user`, `user_id`, `user.id` or
