@@ -195,7 +195,7 @@ pub(crate) async fn hidden_outbox(cured: bool) -> Runtime {
         pool.execute("grant all on all tables in schema public to pg_monitor").await.unwrap();
         pool.execute("alter table hydracache_outbox enable row level security").await.unwrap();
         if cured {
-            let policy = "create policy app on hydracache_outbox for select to pg_monitor using (true)";
+            let policy = "create policy app on hydracache_outbox to pg_monitor using (true)";
             pool.execute(policy).await.unwrap();
         }
         let options = (*pool.connect_options()).clone().options([("role", "pg_monitor")]);

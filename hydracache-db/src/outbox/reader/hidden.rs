@@ -19,7 +19,7 @@ impl HiddenRows {
         Finding::new(
             format_args!("row-level security hides the rows of `hydracache_outbox` from the role `{role}`"),
             // A policy that is named after its role does not collide with that of another reader.
-            format_args!("run `create policy {role} on hydracache_outbox for select to {role} using (true)`"),
+            format_args!("run `create policy {role} on hydracache_outbox to {role} using (true)`"),
         )
     }
 

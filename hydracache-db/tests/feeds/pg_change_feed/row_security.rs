@@ -143,6 +143,10 @@ async fn a_bus_reports_it_still_publishes_and_receives_the_messages_later() {
     database.run(advised_sql(&problem(&app, HIDDEN).unwrap())).await;
     until("the app receives", async || cached_users(&app).await == [false; 2]).await;
     until("the report is withdrawn", async || problem(&app, HIDDEN).is_none()).await;
+
+    // The advised policy is enough to publish too.
+    database.run("drop policy writers on hydracache_outbox").await;
+    app.default_cache().invalidate_tag("user:2").await.unwrap();
 }
 
 #[tokio::test]
