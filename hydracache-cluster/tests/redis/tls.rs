@@ -132,7 +132,8 @@ fn a_self_signed_certificate_needs_insecure_or_must_be_the_authority() {
             assert!(problems.contains("is not verified"), "{problems}");
         }
         for rest in ["", "?insecure=true", "?ssl_cert_reqs=none"] {
-            assert!(problem(RedisTier::connect(format!("{url}{rest}"))).contains("`#insecure`"), "{rest}");
+            let error = problem(RedisTier::connect(format!("{url}{rest}")));
+            assert!(error.contains("`#insecure`"), "{rest}: {error}");
         }
         let trusting = || RedisTier::connect(RedisServer::new(&url).authority(pem.clone()));
         if can_be_trusted {

@@ -24,20 +24,20 @@ async fn a_function_may_rely_on_its_ttl_although_a_write_lists_another_of_its_na
 }
 
 #[hydracache::test(audit(grace = "0s"))]
+#[should_panic(expected = "links::accounts::get` (")]
 async fn the_target_of_a_write_must_not_be_stale_although_a_nearer_function_has_its_name() {
     charge(1);
-    assert!(forgotten(|source| accounts::get(source, 1)).unwrap().contains("accounts::get"));
+    forgotten(|source| accounts::get(source, 1));
 }
 
 #[hydracache::test(audit(grace = "0s"))]
+#[should_panic(expected = "invalidate the tag `line:99` or `line:35` or `line:36` or `line:37` or `line:38` or \
+                           another of its tags (60 more)")]
 async fn only_the_likeliest_tags_are_suggested() {
     #[cached(key = "{last}", tags = |_| (35..100).map(|id| format!("line:{id}")))]
     fn lines(source: &Source, last: u64) -> u64 {
         source.read()
     }
 
-    let message = forgotten(|source| lines(source, 99)).unwrap();
-    assert!(message.contains("cure: let the write invalidate the tag `line:99` or "), "{message}");
-    assert_eq!(message.matches("`line:").count(), 5, "{message}");
-    assert!(message.contains("(60 more)"), "{message}");
+    forgotten(|source| lines(source, 99));
 }
