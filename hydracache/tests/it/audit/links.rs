@@ -31,8 +31,10 @@ async fn the_target_of_a_write_must_not_be_stale_although_a_nearer_function_has_
 }
 
 #[hydracache::test(audit(grace = "0s"))]
-#[should_panic(expected = "invalidate the tag `line:99` or `line:35` or `line:36` or `line:37` or `line:38` or \
-                           another of its tags (60 more)")]
+#[should_panic(
+    expected = "invalidate the tag `line:99` or `line:35` or `line:36` or `line:37` or `line:38` or \
+                           another of its tags (60 more)"
+)]
 async fn only_the_likeliest_tags_are_suggested() {
     #[cached(key = "{last}", tags = |_| (35..100).map(|id| format!("line:{id}")))]
     fn lines(source: &Source, last: u64) -> u64 {
