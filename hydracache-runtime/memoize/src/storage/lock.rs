@@ -1,4 +1,4 @@
-//! The lock of a shard.
+//! The locks of the shards.
 //!
 //! The user's `Hash`, `Eq` and `Clone` run under it, and may call memoized functions. Such a call gets no
 //! second lock and just runs its body, so it cannot deadlock.
@@ -8,6 +8,8 @@ use std::sync::{PoisonError, RwLock};
 use std::time::Duration;
 
 use spin::mutex::{SpinMutex, SpinMutexGuard};
+
+pub(super) const MOST_SHARDS: usize = 16;
 
 const ATTEMPTS_BEFORE_SLEEP: u32 = 7;
 const SLEEP: Duration = Duration::from_micros(20);
@@ -20,40 +22,43 @@ pub(crate) fn is_any_lock_held() -> bool {
     IS_HELD.with(Cell::get)
 }
 
-/// What a [`Lock`] protects.
+/// What each of the [`Locks`] protects.
 pub(super) trait Protected {
+    const EMPTY: Self;
+
     /// Whether a read takes only nanoseconds. If so, readers take turns.
     fn has_brief_reads() -> bool;
 }
 
-/// Aligned so that neighbouring shards share no cache line.
-#[repr(align(128))]
-pub(super) enum Lock<T> {
+/// One lock for each shard. Their kind is stored once, so that asking for it reads no contended cache line.
+pub(super) enum Locks<T> {
     /// Costs one atomic operation instead of two.
-    Exclusive(SpinMutex<T>),
+    Exclusive(PerShard<SpinMutex<T>>),
     /// Lets threads compare long keys and clone large values in parallel. Poisoning is ignored, because a
     /// panic in the user's code can only lose entries.
-    Shared(RwLock<T>),
+    Shared(PerShard<RwLock<T>>),
 }
 
 // The guards of the `match` arms are always true. They let the compiler drop the code of the other kind.
-impl<T: Protected> Lock<T> {
-    pub(super) fn new(value: T) -> Self {
+impl<T: Protected> Locks<T> {
+    /// Its code is the same for all types of entries. Unless it is inlined, the compiler merges the copies.
+    #[inline(never)]
+    pub(super) fn new() -> Self {
         if T::has_brief_reads() {
-            Self::Exclusive(SpinMutex::new(value))
+            Self::Exclusive(PerShard([const { Padded(SpinMutex::new(T::EMPTY)) }; MOST_SHARDS]))
         } else {
-            Self::Shared(RwLock::new(value))
+            Self::Shared(PerShard([const { Padded(RwLock::new(T::EMPTY)) }; MOST_SHARDS]))
         }
     }
 
     /// Returns the default instead of running `work` if this thread already holds a lock.
     #[inline(always)]
-    pub(super) fn read<R: Default>(&self, work: impl FnOnce(&T) -> R) -> R {
+    pub(super) fn read<R: Default>(&self, index: usize, work: impl FnOnce(&T) -> R) -> R {
         let Some(_held) = Held::mark() else { return R::default() };
         match self {
-            Self::Exclusive(lock) if T::has_brief_reads() => work(&acquire(lock)),
-            Self::Shared(lock) if !T::has_brief_reads() => {
-                work(&lock.read().unwrap_or_else(PoisonError::into_inner))
+            Self::Exclusive(locks) if T::has_brief_reads() => work(&acquire(locks.at(index))),
+            Self::Shared(locks) if !T::has_brief_reads() => {
+                work(&locks.at(index).read().unwrap_or_else(PoisonError::into_inner))
             }
             _ => R::default(),
         }
@@ -61,15 +66,29 @@ impl<T: Protected> Lock<T> {
 
     /// As [`read`](Self::read), with exclusive access.
     #[inline(always)]
-    pub(super) fn write<R: Default>(&self, work: impl FnOnce(&mut T) -> R) -> R {
+    pub(super) fn write<R: Default>(&self, index: usize, work: impl FnOnce(&mut T) -> R) -> R {
         let Some(_held) = Held::mark() else { return R::default() };
         match self {
-            Self::Exclusive(lock) if T::has_brief_reads() => work(&mut acquire(lock)),
-            Self::Shared(lock) if !T::has_brief_reads() => {
-                work(&mut lock.write().unwrap_or_else(PoisonError::into_inner))
+            Self::Exclusive(locks) if T::has_brief_reads() => work(&mut acquire(locks.at(index))),
+            Self::Shared(locks) if !T::has_brief_reads() => {
+                work(&mut locks.at(index).write().unwrap_or_else(PoisonError::into_inner))
             }
             _ => R::default(),
         }
+    }
+}
+
+/// With an array instead of a slice, a hit needs no further pointer and no bounds check.
+pub(super) struct PerShard<L>([Padded<L>; MOST_SHARDS]);
+
+/// Keeps neighbouring shards out of each other's cache lines.
+#[repr(align(128))]
+struct Padded<L>(L);
+
+impl<L> PerShard<L> {
+    #[inline(always)]
+    fn at(&self, index: usize) -> &L {
+        &self.0[index % MOST_SHARDS].0
     }
 }
 

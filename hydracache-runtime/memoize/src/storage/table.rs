@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 
 use foldhash::fast::RandomState;
 
-use super::lock::Lock;
+use super::lock::{Locks, MOST_SHARDS};
 use super::shard::{Entry, Shard};
 use super::{Garbage, RecursionId};
 use crate::key::{Key, StoredKey};
@@ -16,17 +16,16 @@ use crate::stats::MemoizeStats;
 
 pub(crate) const UNLIMITED: usize = usize::MAX;
 
-const MOST_SHARDS: usize = 16;
 /// In a smaller shard, even the oldest entry would often be one that is still in use.
 const SMALLEST_SHARD: usize = 256;
 const SAMPLES_PER_SHARD: usize = 4;
 
-type Shards<K, V> = Box<[Lock<Shard<K, V>>]>;
-
 pub(crate) struct Table<K, V> {
     hasher: RandomState,
-    /// Their number is a power of two. A table is never dropped, and `ManuallyDrop` saves the code for that.
-    shards: ManuallyDrop<Shards<K, V>>,
+    /// A table is never dropped, and `ManuallyDrop` saves the code for that.
+    shards: ManuallyDrop<Locks<Shard<K, V>>>,
+    /// A power of two. A small table leaves the other shards empty.
+    shards_in_use: usize,
     /// Half of a shard's share of the capacity. Below that no eviction is near, so hits do not stamp their
     /// entries, which would slow down other threads that read them.
     stamps_from: usize,
@@ -44,11 +43,12 @@ pub(crate) struct NewEntry<K, V> {
 
 impl<K: StoredKey, V: Value> Table<K, V> {
     pub(super) fn new(capacity: usize) -> Self {
-        let shards = 1 << (capacity / SMALLEST_SHARD).clamp(1, MOST_SHARDS).ilog2();
+        let shards_in_use = 1 << (capacity / SMALLEST_SHARD).clamp(1, MOST_SHARDS).ilog2();
         Self {
             hasher: RandomState::default(),
-            shards: ManuallyDrop::new((0..shards).map(|_| Lock::new(Shard::new())).collect()),
-            stamps_from: capacity / shards / 2,
+            shards: ManuallyDrop::new(Locks::new()),
+            shards_in_use,
+            stamps_from: capacity / shards_in_use / 2,
             room: Room { capacity, taken: AtomicUsize::new(0) },
         }
     }
@@ -64,7 +64,8 @@ impl<K: StoredKey, V: Value> Table<K, V> {
     /// Finds a value and counts the hit.
     #[inline(always)]
     pub(crate) fn get(&self, hash: u64, key: &impl Key<Stored = K>) -> Option<V> {
-        self.shard(hash).read(
+        self.shards.read(
+            self.shard_of(hash),
             #[inline(always)]
             |shard| shard.get(hash, key, self.stamps_from),
         )
@@ -72,13 +73,13 @@ impl<K: StoredKey, V: Value> Table<K, V> {
 
     /// Finds a value without counting a hit.
     pub(crate) fn peek(&self, hash: u64, key: &K) -> Option<V> {
-        self.shard(hash).read(|shard| shard.peek(hash, |stored| stored == key).cloned())
+        self.shards.read(self.shard_of(hash), |shard| shard.peek(hash, |stored| stored == key).cloned())
     }
 
     /// Counts a load whose result is not stored.
     #[cold]
     pub(crate) fn count_load(&self, hash: u64) {
-        self.shard(hash).write(Shard::count_load);
+        self.shards.write(self.shard_of(hash), Shard::count_load);
     }
 
     /// Counts a load and stores its result, unless `was_cleared`. That is asked under the lock, so a `clear`
@@ -86,7 +87,8 @@ impl<K: StoredKey, V: Value> Table<K, V> {
     #[inline(always)]
     pub(crate) fn store(&self, hash: u64, new: NewEntry<K, V>, was_cleared: impl FnOnce() -> bool) {
         let entry = Entry::new(new.key, new.value, new.recursion);
-        let left_over = self.shard(hash).write(
+        let left_over = self.shards.write(
+            self.shard_of(hash),
             #[inline(always)]
             |shard| {
                 shard.count_load();
@@ -109,8 +111,8 @@ impl<K: StoredKey, V: Value> Table<K, V> {
 
     /// The hash table of a shard uses both ends of a hash, so this uses the middle.
     #[inline(always)]
-    fn shard(&self, hash: u64) -> &Lock<Shard<K, V>> {
-        &self.shards[(hash >> 32) as usize & (self.shards.len() - 1)]
+    fn shard_of(&self, hash: u64) -> usize {
+        (hash >> 32) as usize & (self.shards_in_use - 1)
     }
 
     /// One closure type for all uses, so that the code that grows a shard exists only once.
@@ -150,13 +152,15 @@ pub(crate) struct Shrinking {
     pub(crate) garbage: Garbage,
 }
 
-/// A table without its types.
+/// A table without its types. A method with an `index` works on that shard, so that the loop over the shards
+/// is not compiled for each function.
 pub(super) trait AnyTable: Sync {
     fn has_small_entries(&self) -> bool;
     fn contains(&self, hash: u64) -> bool;
-    fn add_to(&self, stats: &mut MemoizeStats);
-    fn take_all(&self, garbage: &mut Garbage);
-    fn shrink(&self, keep: usize, running: &[RecursionId], done: &mut Shrinking);
+    fn shards_in_use(&self) -> usize;
+    fn add_to(&self, index: usize, stats: &mut MemoizeStats);
+    fn take_all(&self, index: usize) -> Box<dyn Send>;
+    fn shrink(&self, index: usize, keep: usize, running: &[RecursionId], done: &mut Shrinking);
 }
 
 impl<K: StoredKey, V: Value> AnyTable for Table<K, V> {
@@ -165,39 +169,38 @@ impl<K: StoredKey, V: Value> AnyTable for Table<K, V> {
     }
 
     fn contains(&self, hash: u64) -> bool {
-        self.shard(hash).read(|shard| shard.peek(hash, |key| self.hash_of(key) == hash).is_some())
+        self.shards
+            .read(self.shard_of(hash), |shard| shard.peek(hash, |key| self.hash_of(key) == hash).is_some())
     }
 
-    fn add_to(&self, stats: &mut MemoizeStats) {
-        for shard in self.shards.iter() {
-            shard.read(|shard| shard.add_to(stats));
-        }
+    fn shards_in_use(&self) -> usize {
+        self.shards_in_use
     }
 
-    fn take_all(&self, garbage: &mut Garbage) {
-        for shard in self.shards.iter() {
-            let removed = shard.write(|shard| {
-                self.room.free(shard.len());
-                shard.take_all()
-            });
-            garbage.push(Box::new(removed));
-        }
+    fn add_to(&self, index: usize, stats: &mut MemoizeStats) {
+        self.shards.read(index, |shard| shard.add_to(stats));
     }
 
-    fn shrink(&self, keep: usize, running: &[RecursionId], done: &mut Shrinking) {
-        for shard in self.shards.iter() {
-            let removed = shard.write(|shard| {
-                let (removed, spared) = shard.shrink(keep / self.shards.len(), running, self.rehash());
-                self.room.free(removed.len());
-                done.kept += shard.len() - spared;
-                done.spared += spared;
-                done.sample.extend(removed.iter().take(SAMPLES_PER_SHARD).map(self.rehash()));
-                removed
-            });
-            // Without a `Drop` of the user's, the memory is freed at once, and the next shard can reuse it.
-            if mem::needs_drop::<Entry<K, V>>() {
-                done.garbage.push(Box::new(removed));
-            }
+    fn take_all(&self, index: usize) -> Box<dyn Send> {
+        let removed = self.shards.write(index, |shard| {
+            self.room.free(shard.len());
+            shard.take_all()
+        });
+        Box::new(removed)
+    }
+
+    fn shrink(&self, index: usize, keep: usize, running: &[RecursionId], done: &mut Shrinking) {
+        let removed = self.shards.write(index, |shard| {
+            let (removed, spared) = shard.shrink(keep, running, self.rehash());
+            self.room.free(removed.len());
+            done.kept += shard.len() - spared;
+            done.spared += spared;
+            done.sample.extend(removed.iter().take(SAMPLES_PER_SHARD).map(self.rehash()));
+            removed
+        });
+        // Without a `Drop` of the user's, the memory is freed at once, and the next shard can reuse it.
+        if mem::needs_drop::<Entry<K, V>>() {
+            done.garbage.push(Box::new(removed));
         }
     }
 }

@@ -85,7 +85,9 @@ impl Tables {
     pub(crate) fn stats(&self) -> MemoizeStats {
         let mut stats = MemoizeStats::default();
         for table in self.iter() {
-            table.add_to(&mut stats);
+            for index in 0..table.shards_in_use() {
+                table.add_to(index, &mut stats);
+            }
         }
         stats
     }
@@ -93,7 +95,9 @@ impl Tables {
     pub(crate) fn take_all(&self) -> Garbage {
         let mut garbage = Garbage::new();
         for table in self.iter() {
-            table.take_all(&mut garbage);
+            for index in 0..table.shards_in_use() {
+                garbage.push(table.take_all(index));
+            }
         }
         garbage
     }
@@ -103,7 +107,9 @@ impl Tables {
         let keep_of_each = keep / self.iter().count().max(1);
         let mut done = Shrinking::default();
         for table in self.iter() {
-            table.shrink(keep_of_each, running, &mut done);
+            for index in 0..table.shards_in_use() {
+                table.shrink(index, keep_of_each / table.shards_in_use(), running, &mut done);
+            }
         }
         done
     }
