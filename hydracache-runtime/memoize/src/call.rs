@@ -13,12 +13,12 @@
 //! The body runs between the two steps, not inside one, so that it can take over the arguments that the key
 //! has borrowed. No lock is held while it runs.
 
-use crate::audit::{self, Check};
+use crate::audit::{self, Check, Verdict};
 use crate::cached_reads::cached_reads;
 use crate::key::{Key, StoredKey};
 use crate::output::{Conversion, Value};
 use crate::recursion::{self, Level};
-use crate::single_flight::Turn;
+use crate::single_flight::{Turn, WAIT_TIMEOUT};
 use crate::site::Site;
 use crate::storage::{NewEntry, RecursionId, Table};
 
@@ -92,7 +92,7 @@ impl Site {
         if stores_nothing {
             return Lookup::Miss((miss, None));
         }
-        let turn = self.flights.take_turn(miss.hash);
+        let turn = self.flights.take_turn(miss.hash, WAIT_TIMEOUT);
         // The body starts only now. Otherwise a `clear` during the wait would make every waiter run it.
         miss.clears_at_start = self.clears.mark();
         match miss.table.get(miss.hash, key) {
@@ -101,14 +101,15 @@ impl Site {
         }
     }
 
-    /// Ends a call whose body has returned. `compare` describes how a new output differs from a stored one.
+    /// Ends a call whose body has returned. `compare` takes a stored output and a new one, and returns `None`
+    /// if that is an error.
     #[inline(always)]
     pub fn finish<const AUDITS: bool, K: StoredKey, R, C: Conversion<R>>(
         &'static self,
         miss: Miss<K, C::Value>,
         output: &mut R,
         conversion: C,
-        compare: impl FnOnce(&R, &R) -> Option<String>,
+        compare: impl FnOnce(&R, &R) -> Option<Verdict>,
     ) {
         if AUDITS && miss.check.is_some() {
             self.audit(miss, output, conversion, compare);
@@ -144,19 +145,19 @@ impl Site {
         miss: Miss<K, C::Value>,
         output: &mut R,
         conversion: C,
-        compare: impl FnOnce(&R, &R) -> Option<String>,
+        compare: impl FnOnce(&R, &R) -> Option<Verdict>,
     ) {
         let Some(stored) = miss.table.peek(miss.hash, &miss.key) else { return };
         // A program may change what the body reads, if it then clears the function.
         if self.clears.overlap(miss.clears_at_start) {
             return;
         }
-        if conversion.value(output).is_none() {
-            audit::fail(self.name(), "an error");
-        }
         let stored = conversion.output(stored);
-        if let Some(difference) = compare(&stored, output) {
-            audit::fail(self.name(), &difference);
+        match compare(&stored, output) {
+            Some(Verdict::Same) => {}
+            Some(Verdict::Incomparable) => self.report_incomparable(),
+            Some(Verdict::Different(difference)) => audit::fail(self.name(), &difference),
+            None => audit::fail(self.name(), "an error"),
         }
         // The caller gets the same `Arc`, for example, as without the audit.
         *output = stored;

@@ -22,6 +22,7 @@ mod stats;
 mod storage;
 #[cfg(test)]
 mod tests;
+mod warning;
 
 pub use hydracache_memoize_macros::{memoize, memoize_impl};
 
@@ -34,7 +35,7 @@ pub mod __memoize {
     pub use inventory::submit;
 
     pub use crate::audit::{
-        OtherPair, Pair, difference, on_audit_failure, set_audit_of_process, set_audit_of_thread, with_audit,
+        OtherPair, Pair, compare, on_audit_failure, set_audit_of_process, set_audit_of_thread, with_audit,
     };
     pub use crate::cached_reads::{ignore_cached_reads, note_cached_read};
     pub use crate::call::Lookup;

@@ -8,7 +8,7 @@ use crate::storage::is_any_lock_held;
 
 /// After this time a caller runs the body itself, because a thread pool can close a cycle of waits that is
 /// invisible here. It is the same as for `#[cached]`.
-const WAIT_TIMEOUT: Duration = Duration::from_secs(30);
+pub(crate) const WAIT_TIMEOUT: Duration = Duration::from_secs(30);
 
 thread_local!(static TURNS_HELD: Cell<usize> = const { Cell::new(0) });
 
@@ -31,17 +31,16 @@ impl Flights {
         Self { state: Mutex::new(State { running: Vec::new(), waiting: 0 }), turn_ended: Condvar::new() }
     }
 
-    /// Waits until nobody else computes this key.
-    pub(crate) fn take_turn(&'static self, hash: u64) -> Turn {
+    /// Waits until nobody else computes this key, or until the `timeout`.
+    pub(crate) fn take_turn(&'static self, hash: u64, timeout: Duration) -> Turn {
         let mut state = self.lock();
         // A thread that others may be waiting for must not wait, or they could deadlock.
         let may_wait = TURNS_HELD.get() == 0 && !is_any_lock_held();
         // Checked before the wait, because that reads the clock, which panics in a browser.
         if may_wait && state.running.contains(&hash) {
             state.waiting += 1;
-            let waited = self
-                .turn_ended
-                .wait_timeout_while(state, WAIT_TIMEOUT, |state| state.running.contains(&hash));
+            let waited =
+                self.turn_ended.wait_timeout_while(state, timeout, |state| state.running.contains(&hash));
             state = waited.unwrap_or_else(PoisonError::into_inner).0;
             state.waiting -= 1;
         }

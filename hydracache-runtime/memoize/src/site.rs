@@ -2,7 +2,6 @@
 
 use std::any::type_name;
 use std::fmt;
-use std::io::{Write, stderr};
 use std::sync::atomic::Ordering::{Relaxed, SeqCst};
 use std::sync::atomic::{AtomicBool, AtomicU32};
 use std::sync::{Once, OnceLock};
@@ -15,6 +14,7 @@ use crate::retention::Retention;
 use crate::single_flight::Flights;
 use crate::stats::MemoizeStats;
 use crate::storage::{RecursionId, Table, Tables, UNLIMITED, is_any_lock_held};
+use crate::warning::warn;
 
 const DEFAULT_CAPACITY: usize = 10_000;
 /// The default for a recursive function with small entries, which then take at most about 17 MB.
@@ -41,12 +41,12 @@ pub fn enclosing_function<Local>() -> &'static str {
     path.rsplit_once("::").map_or(path, |(function, _)| function)
 }
 
-/// Nothing implements this. A handle has the members that `#[invalidates]` and `#[cache_put]` use only under
+/// Nothing implements this. A handle has the members that invalidate or overwrite an entry only under
 /// this bound, so that using one gives this error.
 #[diagnostic::on_unimplemented(
     message = "a function with `#[memoize]` has no entries to invalidate or overwrite",
     label = "this function is memoized",
-    note = "if its result can change, replace `#[memoize]` with `#[cached]`; otherwise remove this target"
+    note = "if its result can change, replace `#[memoize]` with `#[cached]`; otherwise remove this target or call. `clear()` drops all its entries"
 )]
 pub trait CachedFunction {}
 
@@ -79,6 +79,7 @@ pub struct Site {
     environment_read: Once,
     is_disabled: AtomicBool,
     reads_cache: AtomicBool,
+    is_incomparable: AtomicBool,
 }
 
 /// For handles and for monitoring.
@@ -93,6 +94,7 @@ impl Site {
             environment_read: Once::new(),
             is_disabled: AtomicBool::new(false),
             reads_cache: AtomicBool::new(false),
+            is_incomparable: AtomicBool::new(false),
         }
     }
 
@@ -194,7 +196,7 @@ impl Site {
     fn read_environment(&self) {
         self.environment_read.call_once(|| {
             self.is_disabled.store(!environment::is_enabled(), SeqCst);
-            if self.lacks_audit() && environment::is_audited() {
+            if environment::is_audited() && self.lacks_audit() {
                 self.warn(
                     "is not audited: build it with `debug-assertions`, for example without `--release`",
                 );
@@ -251,9 +253,16 @@ impl Site {
         }
     }
 
+    /// Without this warning, a test would pass as if the audit had checked the function.
+    pub(crate) fn report_incomparable(&self) {
+        let was_reported = self.is_incomparable.swap(true, Relaxed);
+        if !was_reported {
+            self.warn("is not audited: its result needs `PartialEq`, or the attribute needs `audit = false`");
+        }
+    }
+
     fn warn(&self, problem: &str) {
-        // `eprintln!` would panic if nobody reads the output, and a passing test would hide it.
-        let _ = writeln!(stderr(), "hydracache: `{}` {problem}", self.name());
+        warn(&format_args!("`{}` {problem}", self.name()));
     }
 }
 

@@ -2,8 +2,10 @@
 
 use std::sync::Barrier;
 use std::thread;
+use std::time::{Duration, Instant};
 
 use crate::memoize;
+use crate::single_flight::Flights;
 use crate::site::Site;
 
 const WAITERS: usize = 4;
@@ -67,4 +69,18 @@ fn a_body_does_not_wait_for_another() {
             thread::yield_now();
         }
     });
+}
+
+#[test]
+fn a_waiter_gives_up_on_a_body_that_waits_for_it() {
+    const TIMEOUT: Duration = Duration::from_millis(20);
+    static FLIGHTS: Flights = Flights::new();
+    let _first = FLIGHTS.take_turn(7, TIMEOUT);
+    // The second round shows that the waiter has ended only its own turn.
+    for _ in 0..2 {
+        let start = Instant::now();
+        thread::spawn(|| drop(FLIGHTS.take_turn(7, TIMEOUT))).join().unwrap();
+        assert!(start.elapsed() >= TIMEOUT);
+        assert_eq!(FLIGHTS.waiting(), 0);
+    }
 }

@@ -9,6 +9,7 @@ mod methods;
 mod properties;
 mod reentry;
 mod registry;
+mod warnings;
 
 use std::panic::{UnwindSafe, catch_unwind};
 

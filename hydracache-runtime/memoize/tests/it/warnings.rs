@@ -1,0 +1,108 @@
+//! An audit that checks nothing must not look like one that passed. Each case runs this program again,
+//! because the warnings bypass the test harness.
+
+use std::env;
+use std::process::Command;
+
+use hydracache_memoize::__memoize::{Declaration, Site};
+use hydracache_memoize::memoize;
+
+const IS_CHILD: &str = "MEMOIZE_IS_CHILD";
+
+/// The warnings of a test, when it runs alone with one variable.
+fn warnings_of(test: &str, variable: &str, value: &str) -> Vec<String> {
+    let output = Command::new(env::current_exe().unwrap())
+        .arg(format!("warnings::{test}"))
+        .env_remove("HYDRACACHE_AUDIT")
+        .env(variable, value)
+        .env(IS_CHILD, "1")
+        .output()
+        .unwrap();
+    assert!(String::from_utf8_lossy(&output.stdout).contains("ok. 1 passed"), "{output:?}");
+    String::from_utf8_lossy(&output.stderr).lines().map(str::to_owned).collect()
+}
+
+fn is_child() -> bool {
+    env::var_os(IS_CHILD).is_some()
+}
+
+#[test]
+fn a_misspelled_value_is_reported_once() {
+    #[memoize(audit = false)]
+    fn one() -> u8 {
+        1
+    }
+    #[memoize(audit = false)]
+    fn two() -> u8 {
+        2
+    }
+    if is_child() {
+        return assert_eq!(one() + two(), 3);
+    }
+    for (variable, right, wrong, fix) in [
+        ("HYDRACACHE_AUDIT", ["", "Off", "dry run", "'test'", "0,5 %"], ["tset", "1", "true"], "use `test`"),
+        ("HYDRACACHE_ENABLED", ["", "True", "false", "0\r", "\"no\""], ["flase", "ture", "2"], "use `true`"),
+    ] {
+        for value in right {
+            assert_eq!(warnings_of("a_misspelled", variable, value), [""; 0], "{value}");
+        }
+        for value in wrong {
+            let warnings = warnings_of("a_misspelled", variable, value);
+            assert_eq!(warnings.len(), 1, "{value}: {warnings:?}");
+            assert!(warnings[0].contains(variable) && warnings[0].contains(fix), "{warnings:?}");
+        }
+    }
+}
+
+#[test]
+#[cfg(debug_assertions)]
+fn results_that_cannot_be_compared_are_reported_once() {
+    #[derive(Clone)]
+    struct Opaque;
+    #[derive(Clone, PartialEq)]
+    struct OnlyEq;
+    #[derive(Clone, Debug)]
+    struct OnlyDebug;
+
+    macro_rules! call_thrice {
+        ($name:ident, $value:ident, $audit:tt) => {
+            #[memoize(audit = $audit)]
+            fn $name() -> $value {
+                $value
+            }
+            let _ = [$name(), $name(), $name()];
+        };
+    }
+    if is_child() {
+        call_thrice!(opaque, Opaque, true);
+        call_thrice!(exempt, Opaque, false);
+        call_thrice!(only_eq, OnlyEq, true);
+        call_thrice!(only_debug, OnlyDebug, true);
+        return;
+    }
+    assert_eq!(warnings_of("results_that", "HYDRACACHE_AUDIT", "off"), [""; 0]);
+    let warnings = warnings_of("results_that", "HYDRACACHE_AUDIT", "test");
+    assert_eq!(warnings.len(), 1, "{warnings:?}");
+    assert!(warnings[0].contains("`it::warnings::opaque` is not audited"), "{warnings:?}");
+}
+
+#[test]
+fn a_build_without_the_audit_is_reported_once() {
+    // What the attribute declares without `debug-assertions`.
+    static SITE: Site = Site::new(Declaration {
+        name: || "optimised",
+        package: "it",
+        module: module_path!(),
+        file: file!(),
+        line: line!(),
+        max_capacity: None,
+        lacks_audit: true,
+    });
+    if is_child() {
+        return assert_eq!([SITE.is_enabled(), SITE.is_enabled()], [true; 2]);
+    }
+    assert_eq!(warnings_of("a_build_without", "HYDRACACHE_AUDIT", "1%"), [""; 0]);
+    let warnings = warnings_of("a_build_without", "HYDRACACHE_AUDIT", "test");
+    assert_eq!(warnings.len(), 1, "{warnings:?}");
+    assert!(warnings[0].contains("`optimised` is not audited: build it with"), "{warnings:?}");
+}
