@@ -172,7 +172,7 @@ async fn follow(runtime: &Runtime, pool: &sqlx::PgPool) -> outbox::FollowerHandl
     OutboxFollower::new(pool.clone()).apply_to_cache(runtime.default_cache()).start().await.unwrap()
 }
 
-/// This cure needs no restart.
+/// This fix needs no restart.
 pub(crate) async fn missing_triggers(cured: bool) -> Runtime {
     on_postgres(async |runtime, pool| {
         hydracache_db::postgres::install_triggers::<Item>(&pool).await.unwrap();

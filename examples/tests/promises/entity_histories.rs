@@ -440,13 +440,17 @@ impl History {
     }
 }
 
+fn nodes_in(place: Place, table: &Arc<Table>) -> Nodes {
+    let cache =
+        || if place == Place::Tier { HydraCache::local().tier_timeout(HUNG) } else { HydraCache::local() };
+    Nodes::new(place, cache(), cache(), &(table.clone() as _))
+}
+
 /// Ends at the first wrong answer.
 fn play(seed: usize, place: Place, kinds: &[Write]) -> Result<(), String> {
     let (mut random, query) = (Rng::with_seed(seed as u64), seed % QUERIES.len());
     let table = Arc::new(Table { rows: Mutex::default(), delays: random.fork().into() });
-    let cache =
-        || if place == Place::Tier { HydraCache::local().tier_timeout(HUNG) } else { HydraCache::local() };
-    let nodes = Nodes::new(place, cache(), cache(), &(table.clone() as _));
+    let nodes = nodes_in(place, &table);
     let (mut history, _tokio) = (History { random, table, nodes, place, query }, TOKIO.enter());
     for round in 0..ROUNDS {
         let written = history.race(kinds);
@@ -468,6 +472,23 @@ fn cached_entities_are_those_of_the_program_without_a_cache() {
     let failures: Vec<_> =
         places.enumerate().filter_map(|(seed, place)| play(seed, place, &WRITES).err()).collect();
     assert!(failures.is_empty(), "{} histories fail:\n{}", failures.len(), failures.join("\n"));
+}
+
+/// The reader has never seen the tag of the new row, so Redis does not report that tag to it.
+#[test]
+fn an_insert_on_another_node_invalidates_the_caller_of_an_error_without_tags() {
+    let query = QUERIES.iter().position(|query| query.name == "shirt").unwrap();
+    let new = Player { id: 1, state: 7 };
+    for place in crate::writers::places() {
+        let table = Arc::new(Table { rows: Mutex::default(), delays: Rng::with_seed(0).into() });
+        let nodes = nodes_in(place, &table);
+        let _tokio = TOKIO.enter();
+        let read = || block_on(nodes.near.scope(read(query, new.id, true)));
+        assert_eq!(read(), []);
+        block_on(nodes.far.scope(Write::Upsert.run(&table, new)));
+        nodes.deliver();
+        assert_eq!(read(), [new], "{place:?}");
+    }
 }
 
 #[test]
