@@ -88,7 +88,14 @@ pub(crate) struct LagWindow {
 impl LagWindow {
     /// The end of a value that may lack these changes. `None` if the source had them all when the load began.
     fn end(&self, changes: impl Iterator<Item = Changed>) -> Option<Tick> {
-        changes.filter_map(|changed| self.end_by_name(changed)).min()
+        // For the nested iterators of dependencies, `min` would add several kB to every program.
+        let mut first = None;
+        for changed in changes {
+            if let Some(end) = self.end_by_name(changed) {
+                first = Some(end.min(first.unwrap_or(Tick::NEVER)));
+            }
+        }
+        first
     }
 
     /// As [`end`](Self::end), for the changes of one name.

@@ -87,14 +87,14 @@ impl Entry {
         if has_time_to_idle && now >= rare.idle_from() {
             return false;
         }
-        let end = self.copies().map(|near| near.end()).min().unwrap_or(Tick::NEVER);
+        let end = self.earliest_of_copies(Near::end);
         // The leases of other caches have no end on the clock of this one, so each read must ask them.
         if let Some(dependencies) = self.dependencies()
             && dependencies.has_other_leases()
         {
             return now < end && dependencies.hold_under_leases();
         }
-        let leased_until = self.copies().map(|near| near.leased_until()).min().unwrap_or(Tick::NEVER);
+        let leased_until = self.earliest_of_copies(Near::leased_until);
         if !has_time_to_idle && now < leased_until {
             // The end of a lease only moves forward, so hits need not ask again before it.
             rare.unlimited_until.store(leased_until.raw(), Ordering::Relaxed);
@@ -115,6 +115,15 @@ impl Entry {
         self.near().into_iter().chain(self.dependencies().into_iter().flat_map(|all| all.copies()))
     }
 
+    /// Not generic, because the loop over the copies is much code.
+    fn earliest_of_copies(&self, time_of: fn(&Near) -> Tick) -> Tick {
+        let mut earliest = Tick::NEVER;
+        for near in self.copies() {
+            earliest = earliest.min(time_of(near));
+        }
+        earliest
+    }
+
     /// When the value ends because its source, or that of a part, may have lagged. Returns [`Tick::NEVER`]
     /// for a value that is not provisional.
     #[inline]
@@ -122,7 +131,7 @@ impl Entry {
         if self.rare().is_none() {
             return Tick::NEVER;
         }
-        self.copies().map(|near| near.provisional_until()).min().unwrap_or(Tick::NEVER)
+        self.earliest_of_copies(Near::provisional_until)
     }
 
     pub(crate) fn is_provisional(&self) -> bool {
