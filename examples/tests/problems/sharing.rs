@@ -36,6 +36,43 @@ pub(crate) async fn long_list(cured: bool) -> Runtime {
     run(on_tier(InMemoryTier::new()), lines(if cured { 100 } else { 20_001 })).await
 }
 
+#[derive(Clone, Serialize, Deserialize, HydraCacheEntity)]
+#[hydracache(entity = "parcel")]
+struct Parcel(#[hydracache(id)] u8);
+
+pub(crate) async fn cached_error(cured: bool) -> Runtime {
+    #[cached(errors = "1m")]
+    async fn untagged_parcel(id: u8) -> Result<Parcel, u8> {
+        Err(id)
+    }
+    #[cached(errors = "1m", tags = ["parcel:{id}"])]
+    async fn tagged_parcel(id: u8) -> Result<Parcel, u8> {
+        Err(id)
+    }
+    let call = async { if cured { tagged_parcel(7).await } else { untagged_parcel(7).await } };
+    run(on_tier(InMemoryTier::new()), call).await
+}
+
+/// Without the cure, the memory refuses the value.
+pub(crate) async fn error_during_writes(cured: bool) -> Runtime {
+    #[cached]
+    async fn untagged_lookup(id: u8) -> Result<Parcel, u8> {
+        Err(id)
+    }
+    #[cached(tags = ["parcel:{id}"])]
+    async fn tagged_lookup(id: u8) -> Result<Parcel, u8> {
+        Err(id)
+    }
+    #[cached]
+    async fn has_parcel(cured: bool) -> bool {
+        let found = if cured { tagged_lookup(7).await } else { untagged_lookup(7).await };
+        let cache = Runtime::current().default_cache().clone();
+        std::thread::spawn(move || cache.invalidate_tag("unrelated").fire()).join().unwrap();
+        found.is_ok()
+    }
+    run(on_tier(InMemoryTier::new()), has_parcel(cured)).await
+}
+
 pub(crate) async fn absence(cured: bool) -> Runtime {
     #[derive(Clone, Serialize, Deserialize, HydraCacheEntity)]
     #[hydracache(entity = "guest", collection = "guests")]

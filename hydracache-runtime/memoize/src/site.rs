@@ -44,9 +44,9 @@ pub fn enclosing_function<Local>() -> &'static str {
 /// Nothing implements this. A handle has the members that invalidate or overwrite an entry only under
 /// this bound, so that using one gives this error.
 #[diagnostic::on_unimplemented(
-    message = "a function with `#[memoize]` has no entries to invalidate or overwrite",
+    message = "the results of a function with `#[memoize]` cannot be invalidated or overwritten",
     label = "this function is memoized",
-    note = "if its result can change, replace `#[memoize]` with `#[cached]`; otherwise remove this target or call. `clear()` drops all its entries"
+    note = "if its result can change, replace `#[memoize]` with `#[cached]`; otherwise remove this target or call. To free memory, call `clear()`"
 )]
 pub trait CachedFunction {}
 

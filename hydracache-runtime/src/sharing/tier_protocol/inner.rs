@@ -14,8 +14,7 @@ use crate::sharing::tier_storage::Names;
 /// A record counts its markers in 16 bits, and those of inner values need room too.
 const MAX_TAGS: usize = 45_000;
 
-pub(super) const EVERY_TAG: &str =
-    "it depends on every tag: it, or a call in its loader, has no value to take tags from, or too many";
+pub(super) const EVERY_TAG: &str = "it depends on every tag";
 
 impl SecondTier {
     /// The names of the markers that an entry needs besides its own. `Err` says why it must stay out of the
