@@ -11,13 +11,13 @@ const IS_CHILD: &str = "MEMOIZE_IS_CHILD";
 
 /// The warnings of a test, when it runs alone with one variable.
 fn warnings_of(test: &str, variable: &str, value: &str) -> Vec<String> {
-    let output = Command::new(env::current_exe().unwrap())
+    let output = Command::new(env::current_exe().expect("the test program has a path"))
         .arg(format!("warnings::{test}"))
         .env_remove("HYDRACACHE_AUDIT")
         .env(variable, value)
         .env(IS_CHILD, "1")
         .output()
-        .unwrap();
+        .expect("the test program starts");
     assert!(String::from_utf8_lossy(&output.stdout).contains("ok. 1 passed"), "{output:?}");
     String::from_utf8_lossy(&output.stderr).lines().map(str::to_owned).collect()
 }
