@@ -63,7 +63,7 @@ pub(crate) async fn error_during_writes(cured: bool) -> Runtime {
     async fn tagged_lookup(id: u8) -> Result<Parcel, u8> {
         Err(id)
     }
-    #[cached(memory_only)]
+    #[cached(memory_only, weight = |_| 1)]
     async fn has_parcel(cured: bool) -> bool {
         let found = if cured { tagged_lookup(7).await } else { untagged_lookup(7).await };
         let cache = Runtime::current().default_cache().clone();
