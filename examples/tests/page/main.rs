@@ -83,8 +83,12 @@ async fn each_view_is_legible_on_each_screen_in_light_and_dark() {
                 browser.keep_picture(&format!("{}-{theme}", view.split('/').next().unwrap())).await;
             }
         }
+        // Each refresh of the page resets the `style` of an element, but not a style sheet.
+        let rule = "h1 { color: #888 !important; background: #777 !important; min-width: 3000px !important }";
         browser
-            .run("document.querySelector('h1').style = 'color: #888; background: #777; min-width: 3000px'")
+            .run(&format!(
+                "const sheet = new CSSStyleSheet(); sheet.replaceSync('{rule}'); document.adoptedStyleSheets = [sheet]"
+            ))
             .await;
         let problems = browser.problems().await;
         assert!(
