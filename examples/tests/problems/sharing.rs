@@ -53,7 +53,7 @@ pub(crate) async fn cached_error(cured: bool) -> Runtime {
     run(on_tier(InMemoryTier::new()), call).await
 }
 
-/// Without the cure, the memory refuses the value.
+/// An unrelated write overlaps the load. Unless the lookup has a tag, its caller is then not cached.
 pub(crate) async fn error_during_writes(cured: bool) -> Runtime {
     #[cached]
     async fn untagged_lookup(id: u8) -> Result<Parcel, u8> {
