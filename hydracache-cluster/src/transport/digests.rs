@@ -8,8 +8,9 @@
 //! as long as new nodes overlap. Chitchat also panics if the digest of an answer nears 64 KiB. This socket
 //! therefore writes the digests itself, in the same format.
 
+use std::cell::LazyCell;
 use std::cmp::Reverse;
-use std::collections::{HashMap, HashSet};
+use std::collections::{BTreeMap, HashSet};
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
@@ -36,6 +37,10 @@ const EMPTY_ANSWER_BYTES: usize = HEADER_BYTES + 2 + 1;
 /// The bytes of a node in a digest, besides its id.
 const VERSION_BYTES: usize = 3 * size_of::<u64>();
 
+/// How long the gossip may keep its thread. If it yielded after each message, it would fall behind in a busy
+/// runtime.
+const TIME_SLICE: Duration = Duration::from_millis(10);
+
 /// What chitchat knows, for its sockets. They are opened before it exists.
 #[derive(Clone, Default)]
 pub(crate) struct KnownNodes(pub(super) watch::Sender<Option<Arc<Mutex<Chitchat>>>>);
@@ -55,12 +60,19 @@ pub(super) struct ShortDigests {
     pulses: Pulses,
     /// The nodes in the call that chitchat has just got. The next message is its reply.
     call: Option<Vec<Entry>>,
+    resumed_at: Instant,
 }
 
 impl ShortDigests {
     /// A dead node is passed on for at most `listed_for`.
     pub(super) fn new(socket: Box<dyn Socket>, known: KnownNodes, listed_for: Duration) -> Self {
-        Self { socket, known, pulses: Pulses { listed_for, last: HashMap::new() }, call: None }
+        Self {
+            socket,
+            known,
+            pulses: Pulses { listed_for, last: BTreeMap::new() },
+            call: None,
+            resumed_at: Instant::now(),
+        }
     }
 
     /// The digest for a call, or for the answer to a `call`.
@@ -73,18 +85,27 @@ impl ShortDigests {
         let mut listed: HashSet<&ChitchatId> = chitchat.live_nodes().collect();
         listed.extend(self.pulses.latest_except(&listed));
         let used = EMPTY_ANSWER_BYTES + listed.iter().copied().map(entry_bytes).sum::<usize>();
-        let unlisted: HashSet<&ChitchatId> =
-            chitchat.dead_nodes().filter(|id| !listed.contains(id)).collect();
+        let dead = LazyCell::new(|| chitchat.dead_nodes().collect::<HashSet<_>>());
         let mut count = 0;
         let mut repeated = Vec::new();
         for entry in call {
-            if unlisted.contains(&entry.id) && used + repeated.len() + entry.bytes.len() <= DATAGRAM_BYTES {
+            let is_left_out = !listed.contains(&entry.id) && dead.contains(&entry.id);
+            if is_left_out && used + repeated.len() + entry.bytes.len() <= DATAGRAM_BYTES {
                 count += 1;
                 repeated.extend_from_slice(&entry.bytes);
             }
         }
         let listed: Vec<&NodeState> = listed.into_iter().filter_map(|id| chitchat.node_state(id)).collect();
         write_digest(&listed, count, &repeated)
+    }
+
+    /// With many dead nodes and little CPU time, the next round is always due, so chitchat never waits. The
+    /// connections of the node need this thread too.
+    async fn share_thread(&mut self) {
+        if self.resumed_at.elapsed() >= TIME_SLICE {
+            tokio::task::yield_now().await;
+            self.resumed_at = Instant::now();
+        }
     }
 }
 
@@ -109,7 +130,9 @@ impl Socket for ShortDigests {
             }
             (other, _) => other,
         };
-        self.socket.send(to, message).await
+        let sent = self.socket.send(to, message).await;
+        self.share_thread().await;
+        sent
     }
 
     async fn recv(&mut self) -> anyhow::Result<(SocketAddr, ChitchatMessage)> {
@@ -134,21 +157,23 @@ impl Socket for ShortDigests {
 /// process heard of it never rises.
 struct Pulses {
     listed_for: Duration,
-    last: HashMap<ChitchatId, (Heartbeat, Option<Instant>)>,
+    last: BTreeMap<ChitchatId, (Heartbeat, Option<Instant>)>,
 }
 
 impl Pulses {
     fn observe(&mut self, chitchat: &Chitchat) {
         let (nodes, now) = (chitchat.node_states(), Instant::now());
-        for (id, node) in nodes {
-            match self.last.get_mut(id) {
-                Some(last) if last.0 < node.heartbeat() => *last = (node.heartbeat(), Some(now)),
-                Some(_) => {}
-                None => drop(self.last.insert(id.clone(), (node.heartbeat(), None))),
+        if !self.last.keys().eq(nodes.keys()) {
+            self.last.retain(|id, _| nodes.contains_key(id));
+            for (id, node) in nodes {
+                self.last.entry(id.clone()).or_insert((node.heartbeat(), None));
             }
         }
-        if self.last.len() > nodes.len() {
-            self.last.retain(|id, _| nodes.contains_key(id));
+        // This runs for each message. Both maps have the same order, so no node needs a look-up.
+        for (last, node) in self.last.values_mut().zip(nodes.values()) {
+            if last.0 < node.heartbeat() {
+                *last = (node.heartbeat(), Some(now));
+            }
         }
     }
 
@@ -158,7 +183,7 @@ impl Pulses {
         let now = Instant::now();
         let mut risen = Vec::new();
         for (id, (_, risen_at)) in &self.last {
-            if risen_at.is_some_and(|at| now < at + self.listed_for) && !live.contains(id) {
+            if risen_at.is_some_and(|at| now < at + self.listed_for) {
                 risen.push((Reverse(*risen_at), id));
             }
         }
@@ -168,7 +193,7 @@ impl Pulses {
             bytes += entry_bytes(id);
             bytes <= DEAD_BYTES
         };
-        risen.into_iter().map(|(_, id)| id).take_while(fits).collect()
+        risen.into_iter().map(|(_, id)| id).filter(|id| !live.contains(id)).take_while(fits).collect()
     }
 }
 

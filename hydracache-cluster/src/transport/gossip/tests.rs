@@ -2,8 +2,10 @@
 
 use std::collections::VecDeque;
 
+use chitchat::ChitchatMessage;
 use chitchat::transport::ChannelTransport;
-use tokio::time::sleep;
+use futures_util::FutureExt as _;
+use tokio::time::{advance, sleep};
 use xxhash_rust::xxh3::xxh3_128;
 
 use super::*;
@@ -145,4 +147,45 @@ async fn an_earlier_release_sends_live_values_although_those_of_dead_nodes_fill_
     old.with_chitchat(|old| old.self_node_state().set("leaves", "true")).await;
     sleep(Duration::from_secs(1)).await;
     assert_eq!(values_of(&old, &new).await, 2);
+}
+
+/// Keeps its thread busy for this long with each message, and receives none.
+struct SlowSocket(Duration);
+
+#[async_trait]
+impl Socket for SlowSocket {
+    async fn send(&mut self, _: SocketAddr, _: ChitchatMessage) -> anyhow::Result<()> {
+        // The first poll moves the clock. An `await` would also let other tasks run.
+        advance(self.0).now_or_never();
+        Ok(())
+    }
+
+    async fn recv(&mut self) -> anyhow::Result<(SocketAddr, ChitchatMessage)> {
+        std::future::pending().await
+    }
+}
+
+/// The most rounds between two turns of another task, while a node is 40 rounds late.
+async fn rounds_in_a_row(per_message: Duration) -> u64 {
+    let seeds = vec![format!("127.0.0.1:{SEED}")];
+    let config = settings("orders".to_owned(), "late".to_owned(), ([127, 0, 0, 1], 2).into(), seeds);
+    let socket = Box::new(SlowSocket(per_message));
+    let node = spawn(config, Vec::new(), socket, KnownNodes::default()).await.unwrap();
+    sleep(INTERVAL / 2).await;
+    advance(40 * INTERVAL).await;
+    let (mut seen, mut most) = (2, 0);
+    while seen < 40 {
+        let heartbeat = node.with_chitchat(|known| u64::from(known.self_node_state().heartbeat())).await;
+        (seen, most) = (heartbeat, most.max(heartbeat - seen));
+        tokio::task::yield_now().await;
+    }
+    node.shutdown().await.unwrap();
+    most
+}
+
+#[tokio::test(start_paused = true)]
+async fn slow_rounds_share_their_thread_and_fast_ones_catch_up() {
+    let slow = rounds_in_a_row(Duration::from_millis(50)).await;
+    let fast = rounds_in_a_row(Duration::ZERO).await;
+    assert!(slow <= 2 && fast >= 10, "{slow} slow and {fast} fast rounds in a row");
 }
