@@ -146,17 +146,30 @@ async fn the_plain_tag_of_a_collection_with_a_colon_invalidates_single_rows_of_a
         Flight(id, Plane(8))
     }
 
+    // The last tag of a flight stands for the collection of its plane.
+    #[cached(tags = [hydracache::entity_tags(&Flight(1, Plane(8))).into_iter().last().unwrap()], when = is_cached)]
+    fn inspection(is_cached: bool) -> Result<u8, String> {
+        Err("overdue".to_owned())
+    }
+
+    #[cached]
+    fn may_fly(is_cached: bool) -> bool {
+        inspection(is_cached).is_ok()
+    }
+
     let bus = Arc::new(InMemoryInvalidationBus::default());
     for (cache, is_shared) in
         [(HydraCache::local().shared_invalidation_bus(bus), true), (HydraCache::local(), false)]
     {
         let runtime = runtime_with(cache);
-        runtime.sync_scope(|| (plane(8), flight(1)));
+        runtime.sync_scope(|| (plane(8), flight(1), may_fly(true), may_fly(false)));
         // For a row, a `DbCache` sends the plain tag, and not that of the members.
         let db = DbCache::new(runtime.default_cache().clone(), "main");
         db.invalidate_entity::<Plane>(7).await.unwrap();
         assert_eq!(runtime.sync_scope(|| plane::peek(8)).is_none(), is_shared);
         assert_eq!(runtime.sync_scope(|| flight::peek(1)).is_none(), is_shared, "a row inside an entity");
+        let around_errors = [true, false].map(|is_cached| runtime.sync_scope(|| may_fly::peek(is_cached)));
+        assert_eq!(around_errors.map(|value| value.is_none()), [is_shared; 2]);
     }
 }
 

@@ -64,7 +64,7 @@ impl Taker<'_> {
         // A reader without a hook takes each value, and adds no tags.
         let Some(overrides) = overrides else { return Some(EntryTags::default()) };
         overrides.allow_for_age(found.life);
-        overrides.tags_of_record(self.settings.absent, self.expects_tags)
+        overrides.tags_of_record(engine, self.settings.absent, self.expects_tags)
     }
 }
 
