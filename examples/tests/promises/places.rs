@@ -1,7 +1,7 @@
 //! Where a value is loaded and kept: the nodes of a test, and what connects them.
 
 use std::collections::HashMap;
-use std::sync::{Arc, LazyLock, Mutex, OnceLock};
+use std::sync::{Arc, LazyLock, Mutex, OnceLock, Weak};
 use std::thread::{self, JoinHandle};
 use std::time::Duration;
 
@@ -109,8 +109,12 @@ impl Nodes {
                     cache
                 }
                 Place::Owner => {
-                    let member =
-                        Member { id, cluster: cluster.clone(), bus: bus.clone(), owner: Arc::clone(&owner) };
+                    let member = Member {
+                        id,
+                        cluster: cluster.clone(),
+                        bus: bus.clone(),
+                        owner: Arc::downgrade(&owner),
+                    };
                     let builder =
                         HydraCache::member().local(local).node_id(id).control_plane(Arc::new(member));
                     TOKIO.block_on(builder.start()).unwrap()
@@ -238,7 +242,8 @@ struct Member {
     id: &'static str,
     cluster: Arc<InMemoryCluster>,
     bus: Arc<WatchedBus>,
-    owner: Arc<OnceLock<Arc<dyn PeerFunctions>>>,
+    /// Weak, because the functions own the cache, which owns this node.
+    owner: Weak<OnceLock<Arc<dyn PeerFunctions>>>,
 }
 
 impl std::fmt::Debug for Member {
@@ -271,7 +276,7 @@ impl ClusterControlPlane for Member {
 
     fn serve(&self, functions: Arc<dyn PeerFunctions>) {
         if self.id == "far" {
-            self.owner.get_or_init(|| functions);
+            self.owner.upgrade().unwrap().get_or_init(|| functions);
         }
     }
 }
@@ -285,7 +290,7 @@ impl ClusterLoads for Member {
     /// On another thread, so that the owner inherits nothing from the caller, as over a network.
     async fn load(&self, call: PeerCall) -> CacheResult<PeerValue> {
         let (owner, (answer, answered)) =
-            (self.owner.get().unwrap().clone(), tokio::sync::oneshot::channel());
+            (self.owner.upgrade().unwrap().get().unwrap().clone(), tokio::sync::oneshot::channel());
         small_thread(move || {
             let _tokio = TOKIO.enter();
             _ = answer.send(block_on(owner.call(call.function, call.version, &call.arguments)));
