@@ -173,6 +173,19 @@ async fn the_plain_tag_of_a_collection_with_a_colon_invalidates_single_rows_of_a
     }
 }
 
+#[tokio::test]
+async fn a_record_without_the_tag_of_a_collection_with_a_colon_reloads_once() {
+    let server = hydracache_runtime::testing::InMemoryTier::new();
+    let mut loads = Vec::new();
+    for left_out in [Some("default:t:pilots%3Aall"), None, None] {
+        let runtime = runtime_with(HydraCache::local().tier(Markers::leaving_out(left_out, &server)));
+        let read = programs::colon_in_collection::Rows::read(programs::Read::Row, runtime.default_cache());
+        runtime.scope(read).await;
+        loads.push(LOADS.take());
+    }
+    assert_eq!(loads, [1, 1, 0]);
+}
+
 #[cached(name = "login", version = 1)]
 fn login(name: IgnoreCase<String>) -> usize {
     name.0.len()

@@ -14,9 +14,25 @@ use hydracache_runtime::testing::InMemoryTier;
 pub(crate) struct Markers {
     tier: Arc<InMemoryTier>,
     tags: Arc<Mutex<BTreeSet<String>>>,
+    /// Records are stored without this marker.
+    left_out: Option<&'static str>,
 }
 
 impl Markers {
+    pub(crate) fn leaving_out(left_out: Option<&'static str>, server: &InMemoryTier) -> Self {
+        Self { tier: Arc::new(server.clone()), left_out, ..Self::default() }
+    }
+
+    /// `History::write` of the runtime has the format. `None` if there is nothing to leave out.
+    fn shorten(&self, record: &[u8]) -> Option<Bytes> {
+        let name = self.left_out?.as_bytes();
+        let at = record.windows(name.len()).position(|bytes| bytes == name)?;
+        let mut rest = [&record[..at - 2], &record[at + name.len() + 16..]].concat();
+        let count_at = 43 + 16 * usize::from(record[41]);
+        rest[count_at] -= 1;
+        Some(rest.into())
+    }
+
     /// The tags whose markers were read since the last call, in alphabetical order.
     pub(crate) fn take_tags(&self) -> String {
         let tags = std::mem::take(&mut *self.tags.lock().unwrap());
@@ -60,6 +76,7 @@ impl Tier for Markers {
         expected: &[u8],
         new: Option<(Bytes, Duration)>,
     ) -> CacheResult<bool> {
+        let new = new.map(|(record, ttl)| (self.shorten(&record).unwrap_or(record), ttl));
         self.tier.replace(name, expected, new).await
     }
 }
