@@ -137,6 +137,11 @@ async fn the_plain_tag_of_a_collection_with_a_colon_invalidates_single_rows_of_a
         Plane(id)
     }
 
+    #[cached(bulk = ids, by = |plane| plane.0)]
+    fn planes(ids: &[u64]) -> Vec<Plane> {
+        ids.iter().copied().map(Plane).collect()
+    }
+
     #[derive(Clone, hydracache::HydraCacheEntity)]
     #[hydracache(entity = "flight")]
     struct Flight(#[hydracache(id)] u64, Plane);
@@ -162,11 +167,12 @@ async fn the_plain_tag_of_a_collection_with_a_colon_invalidates_single_rows_of_a
         [(HydraCache::local().shared_invalidation_bus(bus), true), (HydraCache::local(), false)]
     {
         let runtime = runtime_with(cache);
-        runtime.sync_scope(|| (plane(8), flight(1), may_fly(true), may_fly(false)));
+        runtime.sync_scope(|| (plane(8), planes(&[8]), flight(1), may_fly(true), may_fly(false)));
         // For a row, a `DbCache` sends the plain tag, and not that of the members.
         let db = DbCache::new(runtime.default_cache().clone(), "main");
         db.invalidate_entity::<Plane>(7).await.unwrap();
         assert_eq!(runtime.sync_scope(|| plane::peek(8)).is_none(), is_shared);
+        assert_eq!(runtime.sync_scope(|| planes::peek(&8)).is_none(), is_shared, "a row of a bulk load");
         assert_eq!(runtime.sync_scope(|| flight::peek(1)).is_none(), is_shared, "a row inside an entity");
         let around_errors = [true, false].map(|is_cached| runtime.sync_scope(|| may_fly::peek(is_cached)));
         assert_eq!(around_errors.map(|value| value.is_none()), [is_shared; 2]);
