@@ -14,6 +14,7 @@ mod cycles;
 mod distant_redis;
 mod entity_histories;
 mod entrances;
+mod executors;
 mod histories;
 mod lifetimes;
 mod loaders;

@@ -4,7 +4,7 @@ use std::pin::pin;
 use std::sync::Arc;
 use std::task::{Context, Poll, Wake, Waker};
 use std::thread::{self, Thread};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use hydracache::testing::ManualClock;
 use hydracache::{HydraCache, LocalBuilder, Runtime};
@@ -39,9 +39,17 @@ pub(crate) fn block_on<T>(future: impl Future<Output = T>) -> T {
     loop {
         match future.as_mut().poll(&mut Context::from_waker(&waker)) {
             Poll::Ready(output) => return output,
-            Poll::Pending => thread::park(),
+            Poll::Pending => wait_for_wake_up(),
         }
     }
+}
+
+/// Consumes the park token of this thread. The limit is above the timeouts of the caches.
+#[track_caller]
+pub(crate) fn wait_for_wake_up() {
+    let (began, limit) = (Instant::now(), 4 * HUNG);
+    thread::park_timeout(limit);
+    assert!(began.elapsed() < limit, "no wake-up within {limit:?}");
 }
 
 /// Yields to any executor this often.

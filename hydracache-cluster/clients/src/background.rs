@@ -1,11 +1,12 @@
 //! A thread with a tokio runtime, for connections that must outlive the runtime in which a cache was built.
 
 use std::future::Future;
-use std::sync::{Arc, mpsc};
+use std::sync::Arc;
 use std::{io, thread};
 
+use hydracache_runtime::bus_support::block_on;
 use tokio::runtime::{Builder, Handle};
-use tokio::sync::Notify;
+use tokio::sync::{Notify, oneshot};
 
 /// The thread. Dropping it stops the thread and all its tasks.
 #[derive(Debug)]
@@ -26,7 +27,7 @@ impl Background {
         runtime.thread_name(name).enable_all();
         let stop = Arc::new(Notify::new());
         let stopped = Arc::clone(&stop);
-        let (started, handle) = mpsc::channel();
+        let (started, handle) = oneshot::channel();
         // The runtime is built on the thread, so that it is also dropped there: tokio panics if that happens
         // in an async task.
         thread::Builder::new().name(name.to_owned()).spawn(move || {
@@ -41,7 +42,7 @@ impl Background {
             runtime.block_on(stopped.notified());
             runtime.shutdown_background();
         })?;
-        let runtime = handle.recv().map_err(|_| io::Error::other("the thread has ended at once"))??;
+        let runtime = block_on(handle).map_err(|_| io::Error::other("the thread has ended at once"))??;
         Ok(Self { runtime, stop })
     }
 

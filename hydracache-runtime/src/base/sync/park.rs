@@ -1,32 +1,13 @@
 //! Runs a future on a thread that may block.
+//!
+//! The wait does not use `thread::park`, because a thread has only one token for that. The executor of the
+//! caller may keep its own wake-up there, and would hang if this wait consumed it.
 
 use std::future::Future;
 use std::pin::{Pin, pin};
-use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::task::{Context, Poll, Wake, Waker};
-use std::thread::{self, Thread};
+use std::task::{Context, Poll, Waker};
 
 use crate::base::platform::EventLoop;
-
-/// Unparks a thread. The flag distinguishes this wake-up from other unparks of the same thread.
-struct Unpark {
-    thread: Thread,
-    woken: AtomicBool,
-}
-
-impl Wake for Unpark {
-    fn wake(self: Arc<Self>) {
-        self.wake_by_ref();
-    }
-
-    fn wake_by_ref(self: &Arc<Self>) {
-        let was_woken = self.woken.swap(true, Ordering::Release);
-        if !was_woken {
-            self.thread.unpark();
-        }
-    }
-}
 
 /// Runs a future to completion on the calling thread. The thread is parked while the future is pending.
 pub(crate) fn block_on<F: Future>(future: F) -> F::Output {
@@ -39,8 +20,8 @@ fn poll_until_ready<R>(future: Pin<&mut (dyn Future<Output = R> + '_)>) -> R {
     if let Some(event_loop) = EventLoop::current() {
         return event_loop.block_on(future);
     }
-    let unpark = Arc::new(Unpark { thread: thread::current(), woken: AtomicBool::new(false) });
-    let waker = Waker::from(Arc::clone(&unpark));
+    let (parker, unparker) = parking::pair();
+    let waker = Waker::from(unparker);
     let mut context = Context::from_waker(&waker);
     // Inside a task, the channels and locks of tokio stay pending once the task has used up its budget. Only
     // returning to the scheduler would renew it.
@@ -51,11 +32,10 @@ fn poll_until_ready<R>(future: Pin<&mut (dyn Future<Output = R> + '_)>) -> R {
         }
         // A worker of tokio waits here, and hands its tasks to another thread. Other threads wait below.
         #[cfg(not(target_family = "wasm"))]
-        super::worker::release::until(&|| unpark.woken.load(Ordering::Acquire));
-        // The flag decides, because other code on this thread may use up an unpark, or cause one.
-        while !unpark.woken.swap(false, Ordering::Acquire) {
-            thread::park();
+        if super::worker::release::until_woken(&parker) {
+            continue;
         }
+        parker.park();
     }
 }
 
@@ -63,6 +43,7 @@ fn poll_until_ready<R>(future: Pin<&mut (dyn Future<Output = R> + '_)>) -> R {
 mod tests {
     use std::future::{poll_fn, ready};
     use std::sync::mpsc;
+    use std::thread;
 
     use super::*;
 
@@ -95,9 +76,10 @@ mod tests {
         block_on(poll_fn(|context| {
             polls += 1;
             match polls {
-                // Woken, but other code inside the poll consumes the park token.
+                // Woken, and other code inside the poll consumes the park token.
                 1 => {
                     context.waker().wake_by_ref();
+                    thread::current().unpark();
                     thread::park();
                 }
                 // A nested executor parks the same thread.

@@ -41,8 +41,9 @@ fn runtime_of_scheduler() -> Option<Handle> {
 #[cfg(not(any(hydracache_shuttle, target_family = "wasm")))]
 pub(super) mod release {
     use std::panic::{AssertUnwindSafe, catch_unwind};
-    use std::thread;
     use std::time::Duration;
+
+    use parking::Parker;
 
     use super::{Handle, RuntimeFlavor, runtime_of_scheduler};
     use crate::base::platform::Instant;
@@ -53,51 +54,50 @@ pub(super) mod release {
     /// A runtime that leaves a new task waiting for this long has no free worker.
     const STALLED: Duration = Duration::from_millis(25);
 
-    /// Parks until `is_woken`, and meanwhile lets another thread run the tasks of this worker. May return
-    /// earlier on a thread that is no worker, so the caller must wait for the rest.
-    pub(in crate::base::sync) fn until(is_woken: &dyn Fn() -> bool) {
+    /// Parks until a wake-up, and meanwhile lets another thread run the tasks of this worker. Returns whether
+    /// the wake-up came. A thread that is no worker may return before that, and must wait for the rest.
+    pub(in crate::base::sync) fn until_woken(parker: &Parker) -> bool {
         let is_multi_thread =
             Handle::try_current().is_ok_and(|runtime| runtime.runtime_flavor() == RuntimeFlavor::MultiThread);
         if !is_multi_thread {
-            return;
+            return false;
         }
-        park_for(SHORT_WAIT, is_woken);
-        if is_woken() {
-            return;
+        if is_woken_within(SHORT_WAIT, parker) {
+            return true;
         }
-        let Some(runtime) = runtime_of_scheduler() else { return };
+        let Some(runtime) = runtime_of_scheduler() else { return false };
         // A task of a current-thread runtime that has entered the handle of a multi-thread one looks like a
         // worker, and `block_in_place` panics there. If that panic cannot be caught, the call is risked only
         // when the runtime has stalled without this thread.
-        if cfg!(panic = "abort") {
-            park_while_tasks_run(&runtime, is_woken);
+        if cfg!(panic = "abort") && is_woken_while_tasks_run(&runtime, parker) {
+            return true;
         }
-        if !is_woken() {
-            let park = || tokio::task::block_in_place(|| park_for(Duration::MAX, is_woken));
-            let _ = catch_unwind(AssertUnwindSafe(park));
-        }
+        let park = || tokio::task::block_in_place(|| parker.park());
+        catch_unwind(AssertUnwindSafe(park)).is_ok()
     }
 
-    /// Parks until `is_woken`, or until the runtime leaves an empty task waiting because it has no free
-    /// worker.
-    fn park_while_tasks_run(runtime: &Handle, is_woken: &dyn Fn() -> bool) {
-        while !is_woken() {
+    /// Parks until a wake-up, or until the runtime leaves an empty task waiting because it has no free worker.
+    fn is_woken_while_tasks_run(runtime: &Handle, parker: &Parker) -> bool {
+        loop {
             let probe = runtime.spawn(async {});
-            park_for(STALLED, is_woken);
+            if is_woken_within(STALLED, parker) {
+                return true;
+            }
             if !probe.is_finished() {
-                return;
+                return false;
             }
         }
     }
 
-    /// Parks until `is_woken`, but at most for `limit`. A park may end early, so it is repeated.
-    fn park_for(limit: Duration, is_woken: &dyn Fn() -> bool) {
+    /// Parks until a wake-up, but at most for `limit`. A park may end early, so it is repeated.
+    fn is_woken_within(limit: Duration, parker: &Parker) -> bool {
         let began = Instant::now();
-        while let Some(left) = limit.checked_sub(began.elapsed())
-            && !is_woken()
-        {
-            thread::park_timeout(left);
+        while let Some(left) = limit.checked_sub(began.elapsed()) {
+            if parker.park_timeout(left) {
+                return true;
+            }
         }
+        false
     }
 }
 

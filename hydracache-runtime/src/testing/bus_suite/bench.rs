@@ -5,8 +5,7 @@ use std::hash::{BuildHasher, RandomState};
 use std::ops::RangeInclusive;
 use std::pin::pin;
 use std::sync::Arc;
-use std::task::{Context, Poll, Wake, Waker};
-use std::thread::{self, Thread};
+use std::task::{Context, Poll, Waker};
 use std::time::{Duration, Instant};
 
 use crate::invalidation::{CacheInvalidation, CacheInvalidationMessage, CachePosition};
@@ -34,25 +33,18 @@ impl Deadline {
     }
 }
 
-struct Unpark(Thread);
-
-impl Wake for Unpark {
-    fn wake(self: Arc<Self>) {
-        self.0.unpark();
-    }
-}
-
 /// Runs a future on this thread, outside any async runtime.
 pub(super) fn run<F: Future>(future: F) -> F::Output {
     let mut future = pin!(future);
-    let waker = Waker::from(Arc::new(Unpark(thread::current())));
+    let (parker, unparker) = parking::pair();
+    let waker = Waker::from(unparker);
     let mut context = Context::from_waker(&waker);
     let deadline = Deadline::new();
     loop {
         if let Poll::Ready(output) = future.as_mut().poll(&mut context) {
             return output;
         }
-        thread::park_timeout(deadline.left());
+        parker.park_timeout(deadline.left());
     }
 }
 
