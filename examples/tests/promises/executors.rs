@@ -51,7 +51,9 @@ fn a_wait_for_a_lock_of_the_disk_keeps_the_wake_up() {
     let runtime = Runtime::builder().cache(cache).build().unwrap();
     runtime.default_cache().put("creates the files", 0, CacheOptions::new()).wait_blocking().unwrap();
     let lock = File::open(folder.path().join("hydracache-disk-1/usage")).unwrap();
-    assert_eq!(assert_keeps_the_wake_up(|| TOKIO.block_on(runtime.scope(locks(7, &lock)))), 7);
+    // Outside the check, because a wait for a `LazyLock` parks on some platforms.
+    let tokio = TOKIO.handle();
+    assert_eq!(assert_keeps_the_wake_up(|| tokio.block_on(runtime.scope(locks(7, &lock)))), 7);
 }
 
 #[test]

@@ -1,10 +1,11 @@
 //! A thread with a tokio runtime, for connections that must outlive the runtime in which a cache was built.
 
 use std::future::Future;
+use std::pin::Pin;
 use std::sync::Arc;
+use std::task::{Context, Poll, Waker};
 use std::{io, thread};
 
-use hydracache_runtime::bus_support::block_on;
 use tokio::runtime::{Builder, Handle};
 use tokio::sync::{Notify, oneshot};
 
@@ -42,7 +43,7 @@ impl Background {
             runtime.block_on(stopped.notified());
             runtime.shutdown_background();
         })?;
-        let runtime = block_on(handle).map_err(|_| io::Error::other("the thread has ended at once"))??;
+        let runtime = receive(handle).ok_or_else(|| io::Error::other("the thread has ended at once"))??;
         Ok(Self { runtime, stop })
     }
 
@@ -74,5 +75,22 @@ impl Background {
 impl Drop for Background {
     fn drop(&mut self) {
         self.stop.notify_one();
+    }
+}
+
+/// Blocks until the message arrives. `None` if its sender is gone.
+///
+/// The caller may be an async task. There, `blocking_recv` panics, and a channel of `std` could consume the
+/// park token in which the executor keeps its wake-up.
+fn receive<T>(message: oneshot::Receiver<T>) -> Option<T> {
+    let (parker, unparker) = parking::pair();
+    let waker = Waker::from(unparker);
+    // A channel of tokio stays pending in a task that has used up its budget.
+    let mut message = tokio::task::unconstrained(message);
+    loop {
+        match Pin::new(&mut message).poll(&mut Context::from_waker(&waker)) {
+            Poll::Ready(received) => return received.ok(),
+            Poll::Pending => parker.park(),
+        }
     }
 }

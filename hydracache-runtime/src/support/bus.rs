@@ -77,8 +77,3 @@ mod tests {
         assert_eq!(from_hex("0a?b"), [10]);
     }
 }
-
-/// Waits on this thread. Unlike a channel of `std`, this cannot consume a wake-up of the caller's executor.
-pub fn block_on<F: Future>(future: F) -> F::Output {
-    crate::base::sync::block_on(future)
-}
