@@ -76,7 +76,8 @@ pub(super) mod release {
         catch_unwind(AssertUnwindSafe(park)).is_ok()
     }
 
-    /// Parks until a wake-up, or until the runtime leaves an empty task waiting because it has no free worker.
+    /// Parks until a wake-up, or until the runtime leaves an empty task waiting because it has no free
+    /// worker.
     fn is_woken_while_tasks_run(runtime: &Handle, parker: &Parker) -> bool {
         loop {
             let probe = runtime.spawn(async {});
