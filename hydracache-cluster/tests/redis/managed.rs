@@ -151,6 +151,9 @@ fn values_are_shared_behind_twemproxy() {
             "--stats-port",
             &free_port().to_string(),
         ]);
+        // Only root may write where Debian's build puts these files.
+        command.arg("--output").arg(file.with_extension("log"));
+        command.arg("--pid-file").arg(file.with_extension("pid"));
         command.stderr(Stdio::null()).spawn().ok().map(Twemproxy)
     };
     let Some(_proxy) = ["nutcracker", "/usr/sbin/nutcracker"].map(PathBuf::from).into_iter().find_map(start)

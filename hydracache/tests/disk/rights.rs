@@ -19,6 +19,10 @@ fn set_mode(path: &Path, mode: u32) {
 /// The home of another user. `None` unless this is root.
 fn home_of_nobody() -> Option<TempDir> {
     let home = tempdir().unwrap();
+    // For `nobody` itself, the `chown` would succeed too.
+    if home.path().metadata().unwrap().uid() != 0 {
+        return None;
+    }
     chown(&home, Some(NOBODY), Some(NOBODY)).ok().map(|()| home)
 }
 
