@@ -105,7 +105,8 @@ async fn an_invalidation_removes_exactly_the_same_entries_in_other_caches(
         fill(&mut c);
         invalidate(&a.cache);
         for other in [&mut b, &mut c] {
-            let event = other.remote().await;
+            // No time may pass: a dropped intent invalidates again after the `abandoned_write_timeout`.
+            let event = soon(other.events.recv()).await.unwrap();
             assert_eq!((event.kind(), event.source()), (kind, Some(&*source)), "{name}");
             assert_eq!(event.origin(), CacheEventOrigin::DistributedBus, "{name}");
             assert_eq!(other.held(&KEYS), kept, "{name}");
