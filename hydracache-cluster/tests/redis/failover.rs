@@ -36,6 +36,20 @@ pub(crate) async fn until_replicated(primary: &Server, replica: &Server) {
     until(async || offset(replica) >= written).await;
 }
 
+/// Waits until the only process on a server has asked for the offset of its last write.
+pub(crate) async fn until_offset_is_known(server: &Server) {
+    // Each check of a connection is a `DEL` and an `INFO`.
+    let before = calls(server, "del");
+    until(async || calls(server, "del") >= before + 3).await;
+}
+
+/// How often the server has run a command.
+pub(crate) fn calls(server: &Server, command: &str) -> u64 {
+    let stats = server.command(&["INFO", "commandstats"]);
+    let Some((_, rest)) = stats.split_once(&format!("cmdstat_{command}:calls=")) else { return 0 };
+    rest.split(',').next().unwrap().parse().unwrap()
+}
+
 /// Waits until the reads of a cache go to this server. It invalidates nothing.
 pub(crate) async fn until_connected(cache: &HydraCache, server: &Server) {
     until(async || {
@@ -121,6 +135,28 @@ fn a_write_on_the_former_primary_is_final() {
         assert_eq!(numbers, [1, 1]);
         let with_bug = after_a_lost_write(RedisTier::with_unnoticed_losses);
         assert_eq!(with_bug, Some([0, 0]), "the bug was not detected");
+    });
+}
+
+/// A full server deletes markers instead of changing them. If it has none of them, its offset stays the same.
+#[test]
+fn it_is_final_if_a_full_former_primary_has_nothing_to_delete() {
+    on_both_servers(|| {
+        let Some(former) = Server::start() else { return };
+        // A ping of the replica would advance the offset.
+        former.set("repl-ping-replica-period", "3600");
+        let next = former.replica();
+        let writer = Process::patient(RedisTier::connect(any_of(&[&former, &next])), &Arc::default());
+        run(async {
+            writer.cache.invalidate_tag("other").await.unwrap();
+            former.set("maxmemory", "1");
+            until_replicated(&former, &next).await;
+            promote(&next);
+            let reader = write_behind_a_new_process(&writer, next.tier()).await;
+            until_offset_is_known(&former).await;
+            demote(&former, &next);
+            assert_eq!(numbers(&writer, &reader, &next).await, [1, 1]);
+        });
     });
 }
 

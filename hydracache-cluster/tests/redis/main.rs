@@ -17,6 +17,7 @@ mod failover;
 mod failover_race;
 mod failures;
 mod fleet;
+mod large_values;
 mod limited;
 mod long_keys;
 mod managed;

@@ -123,6 +123,35 @@ fn a_connection_that_stays_open_through_a_failover_is_replaced() {
     });
 }
 
+#[test]
+fn a_replication_id_of_zeros_does_not_hide_a_restart_from_a_snapshot() {
+    let _turn = turn();
+    let Some(mut server) = Server::start() else { return };
+    let proxy = Proxy::to(&server.url());
+    let hide_id = |server: &Server| {
+        let info = format!("run_id:{}\r\nmaster_replid:{}\r\n", server.info("run_id"), "0".repeat(40));
+        proxy.replace(move |name| (name == "INFO").then(|| vec!["ECHO".to_owned(), info.clone()]));
+    };
+    let source = Arc::default();
+    let process = || Process::patient(RedisTier::connect(&proxy.url), &source);
+    run(async {
+        hide_id(&server);
+        let writer = process();
+        writer.share("key").await;
+        assert_eq!(server.command(&["SAVE"]), "+OK\r\n");
+        source.store(1, Ordering::SeqCst);
+        writer.cache.invalidate_tag("numbers").await.unwrap();
+        drop(writer);
+
+        server.kill();
+        server.restart();
+        hide_id(&server);
+        let reader = process();
+        assert_eq!(reader.read("key").await, 1);
+        assert!(has(&reader, "its `run_id` is used"), "{:?}", reader.status());
+    });
+}
+
 /// Dropping it kills the process.
 struct Twemproxy(Child);
 

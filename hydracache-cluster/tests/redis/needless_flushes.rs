@@ -8,7 +8,7 @@ use hydracache_cluster::RedisTier;
 use hydracache_runtime::Error;
 
 use crate::cluster::Cluster;
-use crate::failover::{Late, any_of, demote, promote, restart_later, until_connected, until_replicated};
+use crate::failover::{Late, any_of, demote, promote, restart_later, until_connected, until_offset_is_known, until_replicated};
 use crate::process::{Process, run, until};
 use crate::server::{Server, on_both_servers, unique};
 use crate::turn;
@@ -28,19 +28,11 @@ async fn flushes(late: &Late, server: &Server) -> bool {
     !is_shared(server).await
 }
 
-fn calls(server: &Server, command: &str) -> u64 {
-    let stats = server.command(&["INFO", "commandstats"]);
-    let Some((_, rest)) = stats.split_once(&format!("cmdstat_{command}:calls=")) else { return 0 };
-    rest.split(',').next().unwrap().parse().unwrap()
-}
-
 /// Invalidates a tag, and waits until the process knows the offset of that write. It must be the only one on
 /// the server.
 async fn write_long_before(late: &Late, server: &Server) {
     late.process.cache.invalidate_tag("other").await.unwrap();
-    // Each check of a connection is a `DEL` and an `INFO`.
-    let before = calls(server, "del");
-    until(async || calls(server, "del") >= before + 3).await;
+    until_offset_is_known(server).await;
 }
 
 fn close_connections(server: &Server) {
@@ -171,6 +163,25 @@ fn a_lost_write_costs_one_flush() {
 
         writer.hold();
         close_connections(&next);
+        assert!(!flushes(&writer, &next).await);
+    });
+}
+
+#[test]
+fn a_write_that_deletes_nothing_costs_no_flush_if_the_replica_has_later_ones() {
+    let _turn = turn();
+    let Some(former) = Server::start() else { return };
+    let next = former.replica();
+    let writer = Late::new(&any_of(&[&former, &next]), &Arc::default());
+    run(async {
+        former.set("maxmemory", "1");
+        write_long_before(&writer, &former).await;
+        former.set("maxmemory", "0");
+        former.command(&["SET", "later", "1"]);
+        until_replicated(&former, &next).await;
+        writer.hold();
+        promote(&next);
+        demote(&former, &next);
         assert!(!flushes(&writer, &next).await);
     });
 }

@@ -1,12 +1,16 @@
 //! URLs as other clients take them.
 
+use std::io::Write as _;
+use std::net::{TcpListener, TcpStream};
 use std::sync::Arc;
 
 use hydracache_cluster::{RedisBus, RedisTier};
 use hydracache_runtime::{HydraCache, Runtime};
 
 use crate::process::{PATIENT, Process, run};
+use crate::proxy::Proxy;
 use crate::server::Server;
+use crate::topology::problem;
 use crate::turn;
 
 /// What a program with a tier reports, and what one with a bus does, after each has reached the server.
@@ -57,4 +61,48 @@ fn the_error_for_a_password_says_how_to_escape_it() {
     }
     server.set("requirepass", "a/b?c#d%");
     run(Process::patient(RedisTier::connect(url("a%2Fb%3Fc%23d%25")), &Arc::default()).share("key"));
+}
+
+#[test]
+fn a_url_may_keep_the_quotes_of_an_env_file() {
+    let _turn = turn();
+    let Some(server) = Server::start() else { return };
+    let url = server.url();
+    for quoted in [format!("\"{url}/5\""), format!("'{url}/5'"), format!(" \"{url}/5\"\r")] {
+        server.command(&["FLUSHALL"]);
+        assert_eq!(problems_with(&quoted), ["", ""], "{quoted}");
+        assert!(server.info("db5").starts_with("keys="));
+    }
+}
+
+#[test]
+fn a_password_without_its_colon_gets_a_hint_that_does_not_show_it() {
+    let _turn = turn();
+    let Some(server) = Server::start() else { return };
+    server.set("requirepass", "secret");
+    let url = |login: &str| server.url().replace("//", &format!("//{login}"));
+    for query in ["", "?protocol=resp2"] {
+        let error = problem(RedisTier::connect(url("secret@") + query));
+        assert!(error.contains("`redis://:password@host`") && !error.contains("secret"), "{error}");
+    }
+    assert!(!problem(RedisTier::connect(url(":wrong@"))).contains("`redis://:password@host`"));
+    assert_eq!(problems_with(&url(":secret@")), ["", ""]);
+}
+
+#[test]
+fn tls_on_a_plain_port_gets_a_hint() {
+    let _turn = turn();
+    let Some(server) = Server::start() else { return };
+    // Redis waits for the end of a line, and other servers answer or close the connection.
+    let closing = Proxy::start().unwrap();
+    let answering = TcpListener::bind("127.0.0.1:0").unwrap();
+    let ports = [server.port, closing.address().port(), answering.local_addr().unwrap().port()];
+    std::thread::spawn(move || {
+        let refuse = |mut client: TcpStream| client.write_all(b"-ERR unknown command\r\n").map(|()| client);
+        answering.incoming().flatten().map(refuse).collect::<Vec<_>>()
+    });
+    for port in ports {
+        let error = problem(RedisTier::connect(format!("rediss://:secret@127.0.0.1:{port}")));
+        assert!(error.contains("write `redis` instead of `rediss`") && !error.contains("secret"), "{error}");
+    }
 }

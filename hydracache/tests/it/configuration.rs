@@ -260,3 +260,17 @@ fn a_setting_that_belongs_to_the_owner_of_the_entries_is_reported_as_ignored() {
         assert_eq!(Runtime::current().default_cache().stats().hits, 0);
     });
 }
+
+#[test]
+fn the_timeout_of_a_tier_can_be_set() {
+    let tier = hydracache::testing::InMemoryTier::new();
+    let cache = HydraCache::local().tier(tier.clone()).tier_timeout(Duration::from_secs(2));
+    let timeout = |value| json!({"caches": {"default": {"tier_timeout": value}}});
+    let runtime = configured(timeout("3ms")).cache(cache).build().unwrap();
+    tier.freeze();
+    runtime.sync_scope(|| plain(1));
+    let error = runtime.default_cache().tier_status().unwrap().last_error.unwrap();
+    tier.resume();
+    assert!(error.contains("within 3ms"), "{error}");
+    assert_refused(timeout("soon"), "`soon` is not a duration");
+}

@@ -1,11 +1,13 @@
 //! A tag such as `user:ada` is not that of a row if the ids are numbers, so any row may end its "not found".
 
 use std::collections::HashMap;
+use std::time::Duration;
 
 use hydracache::prelude::*;
+use hydracache::testing::InMemoryTier;
 use hydracache::{CacheEntity, Tag};
 
-use crate::support::isolated_sync;
+use crate::support::{isolated_sync, runtime_over};
 
 /// Whether invalidating the tag makes the call load again.
 fn ends<T>(tag: &str, call: impl Fn() -> T) -> bool {
@@ -19,7 +21,7 @@ fn ends<T>(tag: &str, call: impl Fn() -> T) -> bool {
     })
 }
 
-#[derive(Clone, HydraCacheEntity)]
+#[derive(Clone, serde::Serialize, serde::Deserialize, HydraCacheEntity)]
 #[hydracache(entity = "pilot", collection = "pilots")]
 struct Pilot(#[hydracache(id)] i64);
 
@@ -40,7 +42,7 @@ fn in_bulk(names: &[String]) -> HashMap<String, Pilot> {
 
 #[test]
 fn any_row_ends_a_name_that_was_not_found() {
-    for name in ["ada", "", "-", "+4930", "7up"] {
+    for name in ["ada", "", "-", "+4930", "7up", "%-", "{name}"] {
         for (tag, is_ended) in [("pilot:7", true), ("pilots", true), ("plane:7", false)] {
             assert_eq!(ends(tag, || required(name)), is_ended, "{name}, {tag}");
             assert_eq!(ends(tag, || optional(name)), is_ended, "{name}, {tag}");
@@ -60,6 +62,47 @@ fn another_row_spares_a_found_row_an_id_and_a_longer_tag() {
     assert!(!ends("pilot:7", || optional("grace")));
     assert!(!ends("pilot:7", || (required("8"), optional("-8"))));
     assert!(!ends("pilot:7", || by_email("ada@example.org")));
+}
+
+#[cached(tags = ["pilot:{id}"])]
+fn viewer(id: Option<i64>) -> Option<Pilot> {
+    id.filter(|id| *id == 1).map(Pilot)
+}
+
+#[test]
+fn another_row_spares_an_id_that_is_none() {
+    #[cached]
+    fn greeting(id: Option<i64>) -> bool {
+        viewer(id).is_some()
+    }
+    #[cached(tags = ["pilot:{name}"])]
+    fn named(name: Option<&str>) -> Option<Pilot> {
+        optional::uncached(name?)
+    }
+
+    assert!(!ends("pilot:7", || greeting(None)));
+    assert!(ends("pilots", || greeting(None)));
+    assert!(ends("pilot:7", || named(Some("ada"))));
+}
+
+#[test]
+fn find_takes_a_shared_none_and_the_right_rows_end_it() {
+    let patience = Duration::from_secs(60);
+    let tier = InMemoryTier::new();
+    let process = || runtime_over(HydraCache::local().tier(tier.clone()).tier_timeout(patience).build());
+    let first = process();
+    first.sync_scope(|| (viewer(Some(8)), optional("ada")));
+    first.default_cache().drain_blocking(patience).unwrap();
+
+    let second = process();
+    let found = || [viewer::find(Some(8)).is_some(), optional::find("ada").is_some()];
+    second.sync_scope(|| {
+        assert_eq!(found(), [true, true]);
+        second.default_cache().invalidate_tag("pilot:7").wait_blocking().unwrap();
+        assert_eq!(found(), [true, false]);
+        second.default_cache().invalidate_tag("pilot:8").wait_blocking().unwrap();
+        assert_eq!(found(), [false, false]);
+    });
 }
 
 /// Checks a lookup whose entity has this type of id. `$id` is one of them, and `$other` the tag of another.

@@ -374,3 +374,27 @@ async fn a_panicking_drop_does_not_prevent_further_invalidations() {
     })
     .await;
 }
+
+#[test]
+fn the_future_of_a_write_is_sync() {
+    #[hydracache::cached]
+    fn shelf(id: u32) -> u32 {
+        id
+    }
+    #[hydracache::invalidates(shelf(id))]
+    async fn empty(id: u32) {}
+    #[hydracache::cache_put(shelf(id))]
+    async fn fill(id: u32) -> u32 {
+        id + 1
+    }
+    fn run_shared(job: impl Future + Send + Sync) {
+        assert!(crate::support::poll_once(&mut Box::pin(job)).is_ready());
+    }
+
+    crate::support::isolated_sync(|| {
+        run_shared(fill(1));
+        assert_eq!(shelf::peek(1), Some(2));
+        run_shared(empty(1));
+        assert_eq!(shelf::peek(1), None);
+    });
+}

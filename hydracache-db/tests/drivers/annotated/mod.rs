@@ -7,5 +7,6 @@ mod on_diesel;
 mod on_diesel_async;
 mod on_sqlx;
 mod pipelined;
+mod receivers;
 mod wrapped_executor;
 mod wrapped_transaction;

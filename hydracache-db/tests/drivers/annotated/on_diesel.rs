@@ -220,3 +220,24 @@ async fn pooled_and_wrapped_connections_are_recognised() {
     conn.begin_test_transaction().unwrap();
     assert_eq!(on_guard(&mut conn), Ok(1));
 }
+
+#[hydracache::test]
+async fn a_method_of_the_connection_invalidates_at_the_commit_too() {
+    trait Counter {
+        fn set(&mut self, n: i32) -> QueryResult<i32>;
+    }
+
+    impl Counter for PgConnection {
+        #[cache_put(counter())]
+        fn set(&mut self, n: i32) -> QueryResult<i32> {
+            self.batch_execute(&format!("update counter set n = {n}")).map(|()| n)
+        }
+    }
+
+    let Some(([mut writer, mut other], _)) = connections() else { return };
+    writer.set_instrumentation(CommitHook::new());
+    writer.transaction(|conn| Counter::set(conn, 9).and(Err::<(), _>(Error::RollbackTransaction))).unwrap_err();
+    assert_eq!(counter(&mut other), Ok(0));
+    writer.transaction(|conn| Counter::set(conn, 5)).unwrap();
+    assert_eq!(counter(&mut other), Ok(5));
+}

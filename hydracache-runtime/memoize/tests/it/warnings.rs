@@ -3,6 +3,7 @@
 
 use std::env;
 use std::process::Command;
+use std::rc::Rc;
 
 use hydracache_memoize::__memoize::{Declaration, Site};
 use hydracache_memoize::memoize;
@@ -129,4 +130,52 @@ fn a_context_that_changes_at_each_level_is_reported_once_for_each_function() {
     assert_eq!(warnings.len(), 2, "{warnings:?}");
     assert!(warnings[0].contains("::copies` gets another `context` at each level"), "{warnings:?}");
     assert!(warnings[1].contains("::boxes` gets another `context` at each level"), "{warnings:?}");
+}
+
+/// An expression whose operands are all the same node.
+struct Node(Vec<Rc<Node>>);
+
+fn shared_operands(levels: usize) -> Rc<Node> {
+    (1..levels).fold(Rc::new(Node(Vec::new())), |below, _| Rc::new(Node(vec![below; 3])))
+}
+
+#[test]
+fn a_context_for_each_shared_node_is_reported_and_the_root_fixes_it() {
+    #[memoize(context(node))]
+    fn height(node: &Node) -> u32 {
+        1 + node.0.iter().map(|operand| height(operand)).max().unwrap_or(0)
+    }
+    #[memoize(context(tree))]
+    fn height_in(tree: &[Vec<usize>], node: usize) -> u32 {
+        1 + tree[node].iter().map(|operand| height_in(tree, *operand)).max().unwrap_or(0)
+    }
+    if is_child() {
+        let tree: Vec<_> = (0..60).map(|level| if level == 0 { vec![] } else { vec![level - 1; 3] }).collect();
+        return assert_eq!([height(&shared_operands(9)), height_in(&tree, 59)], [9, 60]);
+    }
+    let warnings = warnings_of("a_context_for_each_shared", "HYDRACACHE_AUDIT", "off");
+    assert_eq!(warnings.len(), 1, "{warnings:?}");
+    assert!(warnings[0].contains("::height` gets another") && warnings[0].contains("root"), "{warnings:?}");
+}
+
+#[test]
+fn many_contexts_that_reuse_results_are_not_reported() {
+    /// Each node has a recursion of its own, before those of its operands.
+    #[memoize(context(node))]
+    fn steps(node: &Node, left: u32) -> u32 {
+        if left == 0 { node.0.iter().map(|operand| steps(operand, 1)).sum() } else { 1 + steps(node, left - 1) }
+    }
+    /// It changes its context once, and not at each level.
+    #[memoize(context(text))]
+    fn length(text: &str) -> usize {
+        if text.starts_with(char::is_uppercase) { length(&text.to_lowercase()) } else { text.len() }
+    }
+    #[memoize(context(word))]
+    fn repeated(word: &str) -> usize {
+        (0..2_000).map(|_| length(&word.to_uppercase())).sum()
+    }
+    if is_child() {
+        return assert_eq!((steps(&shared_operands(8), 1), repeated("a")), (3_280, 2_000));
+    }
+    assert_eq!(warnings_of("many_contexts", "HYDRACACHE_AUDIT", "off"), [""; 0]);
 }
