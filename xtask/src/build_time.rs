@@ -7,11 +7,13 @@
 mod forms;
 pub(crate) mod memoize;
 mod package;
+mod programs;
 
 use anyhow::ensure;
 
 use self::forms::{FORMS, Form, OURS, PEER};
 use self::package::{Goal, Package};
+use self::programs::{ONE_FUNCTION, READ_WRITE_AND_GET};
 
 /// How many functions the larger program has. Counts are exact, so they need fewer than times.
 const COUNTED: usize = 20;
@@ -22,6 +24,9 @@ const ROUNDS: usize = 3;
 
 /// The most bytes that the first cached function may add to a stripped binary.
 const FIRST_FUNCTION_BYTES: f64 = 2_100_000.0;
+
+/// How much larger a program may be that also writes and uses the manual API, but has no second tier.
+const WITHOUT_TIER_RATIO: f64 = 1.2;
 
 /// Fails if the LLVM IR of a form has grown past its limit.
 pub(crate) fn check() -> anyhow::Result<()> {
@@ -62,9 +67,27 @@ pub(crate) fn run() -> anyhow::Result<()> {
     check()
 }
 
-/// Fails if the fixed cost of the library has grown past its limit.
-pub(crate) fn check_first_function() -> anyhow::Result<()> {
-    let bytes = first_function(&mut Package::write()?, &OURS)?;
+/// Fails if the fixed cost of the library has grown past one of its limits.
+pub(crate) fn check_sizes() -> anyhow::Result<()> {
+    let mut package = Package::write()?;
+    check_first_function(&mut package).and(check_without_tier(&package))
+}
+
+fn check_without_tier(package: &Package) -> anyhow::Result<()> {
+    let ratio = package.size_of(READ_WRITE_AND_GET)? / package.size_of(ONE_FUNCTION)?;
+    println!(
+        "a program with a read, a write and `get` is {ratio:.3} times as large as one with a single function; the \
+         limit is {WITHOUT_TIER_RATIO}"
+    );
+    ensure!(
+        ratio <= WITHOUT_TIER_RATIO,
+        "a program without a tier links too much; reach the tier and the codecs through a pointer that the tier sets"
+    );
+    Ok(())
+}
+
+fn check_first_function(package: &mut Package) -> anyhow::Result<()> {
+    let bytes = first_function(package, &OURS)?;
     println!("the first function adds {bytes} bytes; the limit is {FIRST_FUNCTION_BYTES}");
     ensure!(
         bytes <= FIRST_FUNCTION_BYTES,

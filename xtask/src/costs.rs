@@ -9,5 +9,5 @@ const VALGRIND: Kind = Kind::tool("Valgrind", "valgrind", "valgrind", || servers
 pub(crate) fn check() -> anyhow::Result<()> {
     servers::install(&[&VALGRIND])?;
     let calls = workspace::cargo(&["run", "--release", "--package=hydracache-benches", "--", "--limits"]);
-    workspace::run(calls).and(build_time::check_first_function()).and(build_time::memoize::check())
+    workspace::run(calls).and(build_time::check_sizes()).and(build_time::memoize::check())
 }

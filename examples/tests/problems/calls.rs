@@ -189,6 +189,19 @@ pub(crate) async fn unasked_key(cured: bool) -> Runtime {
     rounds(local(), async |_| by_name(cured, &["Ada".to_owned()])).await
 }
 
+pub(crate) async fn padded_key(cured: bool) -> Runtime {
+    #[cached(bulk = codes, by = |row| row.clone())]
+    fn padded(codes: &[String]) -> Vec<String> {
+        codes.iter().map(|code| format!("{code:5}")).collect()
+    }
+    #[cached(bulk = codes, by = |row| row.trim_end().to_owned())]
+    fn trimmed(codes: &[String]) -> Vec<String> {
+        padded::uncached(codes)
+    }
+    let codes = ["de".to_owned()];
+    rounds(local(), async |_| if cured { trimmed(&codes) } else { padded(&codes) }).await
+}
+
 pub(crate) async fn several_rows(cured: bool) -> Runtime {
     #[cached(bulk = posts, by = |comment| comment.0)]
     fn comments(posts: &[u8]) -> Vec<(u8, char)> {

@@ -4,14 +4,16 @@ use std::sync::atomic::{AtomicU8, Ordering::SeqCst};
 
 use hydracache::prelude::*;
 use hydracache::testing::{InMemoryTier, ManualClock};
+use hydracache::tier::{ServiceTier, TierRequest, TierService};
 use hydracache::{ClusterControlPlane as _, DiskTier, LocalBuilder};
 use hydracache_cluster::RedisTier;
 use hydracache_db::outbox::{OutboxFollower, OutboxRelay};
 use serde::{Deserialize, Serialize};
+use tower::ServiceExt as _;
 
 use crate::databases::pool;
 use crate::nodes::{Node, settings};
-use crate::process::{SECOND, builder, built, local};
+use crate::process::{SECOND, builder, built, installed, local};
 
 pub(crate) fn on_tier(tier: impl hydracache::tier::Tier) -> LocalBuilder {
     local().tier(tier).tier_timeout(60 * SECOND)
@@ -34,6 +36,35 @@ pub(crate) async fn long_list(cured: bool) -> Runtime {
         (0..count).map(Line).collect()
     }
     run(on_tier(InMemoryTier::new()), lines(if cured { 100 } else { 20_001 })).await
+}
+
+/// The tier takes 300 ms for a value. The fix is a variable.
+pub(crate) async fn slow_value(_cured: bool) -> Runtime {
+    #[cached]
+    async fn document(id: u8) -> u8 {
+        id
+    }
+    let slow_link = |tier: TierService| {
+        tower::service_fn(move |request| {
+            let has_value = matches!(request, TierRequest::Read { value: Some(_), .. });
+            let answer = tier.clone().oneshot(request);
+            async move {
+                if has_value {
+                    tokio::time::sleep(3 * SECOND / 10).await;
+                }
+                answer.await
+            }
+        })
+    };
+    let clock = ManualClock::new();
+    let tier = ServiceTier::layered(InMemoryTier::new(), tower::layer::layer_fn(slow_link));
+    let runtime = installed(local().clock(clock.clone()).tier(tier));
+    // A pause of a busy machine can hide a timeout, so there are several keys.
+    for id in [1, 1, 1, 2, 2, 2, 3, 3, 3] {
+        document(id).await;
+        clock.advance(2 * SECOND);
+    }
+    runtime
 }
 
 #[derive(Clone, Serialize, Deserialize, HydraCacheEntity)]

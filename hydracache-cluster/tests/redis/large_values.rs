@@ -67,7 +67,9 @@ fn a_value_that_is_too_slow_to_fetch_loads_three_times_and_is_reported() {
     run(async {
         let replica = Replica::start(&server).await;
         // The connection is busy with the value until something is pushed to this list.
-        replica.proxy.replace(|name| (name == "GET").then(|| ["BLPOP", "arrived", "0"].map(String::from).into()));
+        replica
+            .proxy
+            .replace(|name| (name == "GET").then(|| ["BLPOP", "arrived", "0"].map(String::from).into()));
         let failures_before = replica.process.status().failures;
         for _ in 0..8 {
             assert_eq!(replica.read_later().await, 0);

@@ -8,7 +8,9 @@ use hydracache_cluster::RedisTier;
 use hydracache_runtime::Error;
 
 use crate::cluster::Cluster;
-use crate::failover::{Late, any_of, demote, promote, restart_later, until_connected, until_offset_is_known, until_replicated};
+use crate::failover::{
+    Late, any_of, demote, promote, restart_later, until_connected, until_offset_is_known, until_replicated,
+};
 use crate::process::{Process, run, until};
 use crate::server::{Server, on_both_servers, unique};
 use crate::turn;

@@ -10,7 +10,7 @@ use std::marker::PhantomData;
     message = "`#[memoize]` cannot store `{Self}`",
     label = "needs `Clone + Send + Sync + 'static`",
     note = "each hit returns a clone: add `#[derive(Clone)]`, or return an `Arc`",
-    note = "all threads share the results: use `Arc` instead of `Rc`"
+    note = "use `Arc` instead of `Rc`: without a `context` all threads share the results, and a function with one has the same bounds"
 )]
 pub trait Value: Clone + Send + Sync + 'static {}
 

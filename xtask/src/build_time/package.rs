@@ -89,8 +89,7 @@ strip = true
             }
             Goal::Size => {
                 build(&["build", "--release"])?;
-                let program = format!("target/release/build-time{}", std::env::consts::EXE_SUFFIX);
-                fs::metadata(self.folder.join(program))?.len() as f64
+                self.size_of_last_build()?
             }
             Goal::Release => least(&["build", "--release"])?,
             Goal::Debug => least(&["build"])?,
@@ -100,13 +99,34 @@ strip = true
         Ok(figure)
     }
 
-    /// Writes the program, which makes cargo compile it again. Returns the time.
+    /// The bytes of a program, as a stripped release binary.
+    pub(super) fn size_of(&self, program: &str) -> anyhow::Result<f64> {
+        let mut build = self.command_for(program, "build")?;
+        build.arg("--release");
+        workspace::run(build)?;
+        self.size_of_last_build()
+    }
+
+    #[allow(clippy::cast_precision_loss, reason = "the size is far below 2^52")]
+    fn size_of_last_build(&self) -> anyhow::Result<f64> {
+        let program = format!("target/release/build-time{}", std::env::consts::EXE_SUFFIX);
+        Ok(fs::metadata(self.folder.join(program))?.len() as f64)
+    }
+
+    /// Returns the time.
     fn build(&self, form: &Form, functions: usize, arguments: &[&str]) -> anyhow::Result<Duration> {
-        fs::write(self.folder.join("src/main.rs"), form.program(functions))?;
-        let mut command = workspace::cargo(&[arguments[0], "--quiet", "--offline", "--target-dir=target"]);
-        command.current_dir(&self.folder).args((form.name == PEER.name).then_some("--features=cached"));
+        let mut command = self.command_for(&form.program(functions), arguments[0])?;
+        command.args((form.name == PEER.name).then_some("--features=cached"));
         command.args(&arguments[1..]);
         timed(command)
+    }
+
+    /// Writes the program, which makes cargo compile it again.
+    fn command_for(&self, program: &str, subcommand: &str) -> anyhow::Result<Command> {
+        fs::write(self.folder.join("src/main.rs"), program)?;
+        let mut command = workspace::cargo(&[subcommand, "--quiet", "--offline", "--target-dir=target"]);
+        command.current_dir(&self.folder);
+        Ok(command)
     }
 }
 

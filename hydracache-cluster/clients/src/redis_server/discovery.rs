@@ -32,7 +32,8 @@ impl RedisServer {
                 let node = match &url.watched_as {
                     None => Node { info: host.clone(), aliases: Vec::new() },
                     Some(name) => {
-                        let info = in_time(self.ask_sentinel(host, name)).await??;
+                        let answer = in_time(self.ask_sentinel(host, name)).await;
+                        let info = answer.map_err(|late| self.silence_problem(host, &late))??;
                         asked =
                             format!("the primary {} (named by the Sentinel {})", info.addr(), host.addr());
                         Node { info, aliases: self.tls_hosts() }
@@ -45,7 +46,7 @@ impl RedisServer {
                 Err(problem) => problems.push(format!("{asked}: {problem}")),
             }
         }
-        Err(problems.join("; "))
+        Err(with_advice_on_login(&login, problems.join("; ")))
     }
 
     /// Connects to a server, or to the one to which it refers. `asked` names the server that an error is
@@ -59,8 +60,7 @@ impl RedisServer {
     ) -> Result<Link, String> {
         for _ in 0..REDIRECTIONS {
             let connected = in_time(self.connect(&node, config)).await;
-            let (mut opened, lost) =
-                connected.map_err(|late| self.with_advice_on_tls(&node.info, &late))??;
+            let (mut opened, lost) = connected.map_err(|late| self.silence_problem(&node.info, &late))??;
             match in_time(probe.exec_async(&mut opened.connection)).await? {
                 // With `ASK`, this server still owns the slot, and is moving it.
                 Err(error) if error.code() != Some("ASK") => {
@@ -99,6 +99,19 @@ impl RedisServer {
             Ok(None) => Err(format!("this Sentinel does not watch `{name}`")),
             Err(error) => Err(self.login_problem(sentinel, &error)),
         }
+    }
+}
+
+/// Some clients take `redis://PASSWORD@host` for a password. The advice must not show that user.
+fn with_advice_on_login(login: &ConnectionInfo, problem: String) -> String {
+    let login = login.redis_settings();
+    let has_only_user = login.username().is_some() && login.password().is_none();
+    if has_only_user && problem.contains("NOAUTH") {
+        format!(
+            "{problem} (the URL has a user but no password; a password follows a colon, as in `redis://:password@host`)"
+        )
+    } else {
+        problem
     }
 }
 

@@ -13,6 +13,7 @@ use tokio::sync::Notify;
 use tokio::task::JoinSet;
 
 use super::RedisServer;
+use super::tls::MAY_LACK_TLS;
 
 /// How long one server may take to accept a connection and to answer the first commands.
 pub(super) const SERVER_TIMEOUT: Duration = Duration::from_secs(2);
@@ -87,8 +88,16 @@ impl RedisServer {
         if was_closed { self.with_advice_on_tls(to, text) } else { text.to_owned() }
     }
 
+    /// A server never answers if only one of the two sides uses TLS.
+    pub(super) fn silence_problem(&self, to: &ConnectionInfo, problem: &str) -> String {
+        match tls_address(to) {
+            Some(_) => format!("{problem} {MAY_LACK_TLS}"),
+            None => self.with_advice_on_tls(to, problem),
+        }
+    }
+
     /// A port for TLS closes a plain connection, or never answers on it.
-    pub(super) fn with_advice_on_tls(&self, to: &ConnectionInfo, problem: &str) -> String {
+    fn with_advice_on_tls(&self, to: &ConnectionInfo, problem: &str) -> String {
         if !matches!(to.addr(), ConnectionAddr::Tcp(..)) {
             return problem.to_owned();
         }

@@ -3,6 +3,7 @@
 //! The client of Redis could open them. But its features for TLS would also change the other connections of
 //! the program, for example from OpenSSL to rustls.
 
+use std::io::ErrorKind::{ConnectionReset, UnexpectedEof};
 use std::sync::Arc;
 
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
@@ -18,6 +19,9 @@ use crate::tls_provider::provider;
 
 const NO_AUTHORITIES: &str = "this system trusts no authority at all: install the package `ca-certificates`, or pass \
     the authority that has signed the certificate to `RedisServer::authority`";
+
+pub(super) const MAY_LACK_TLS: &str =
+    "(if this port has no TLS, write `redis` instead of `rediss` in the URL)";
 
 /// The contents of PEM files.
 #[derive(Clone, Default)]
@@ -80,10 +84,12 @@ impl Certificates {
 
     fn with_advice(&self, error: &std::io::Error) -> String {
         use rustls::CertificateError::{NotValidForName, NotValidForNameContext, Other, UnknownIssuer};
-        let Some(rustls::Error::InvalidCertificate(cause)) =
-            error.get_ref().and_then(|cause| cause.downcast_ref())
-        else {
-            return error.to_string();
+        let was_closed = matches!(error.kind(), UnexpectedEof | ConnectionReset);
+        let cause = match error.get_ref().and_then(|cause| cause.downcast_ref()) {
+            Some(rustls::Error::InvalidCertificate(cause)) => cause,
+            Some(rustls::Error::InvalidMessage(_)) => return format!("{error} {MAY_LACK_TLS}"),
+            _ if was_closed => return format!("{error} {MAY_LACK_TLS}"),
+            _ => return error.to_string(),
         };
         if matches!(cause, UnknownIssuer) && self.roots().is_ok_and(|roots| roots.is_empty()) {
             return format!("{error}; {NO_AUTHORITIES}");

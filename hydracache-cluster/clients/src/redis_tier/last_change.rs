@@ -65,6 +65,8 @@ pub(super) struct LastChange(Mutex<State>);
 struct State {
     change: Option<Change>,
     written: Option<Written>,
+    /// See [`LastChange::record_empty_delete`].
+    has_empty_delete: bool,
     is_closed: bool,
 }
 
@@ -80,6 +82,17 @@ impl LastChange {
         let began_at = state.change.map_or(began_at, |other| other.began_at.max(began_at));
         state.change = Some(Change::confirmed_now(began_at));
         !state.is_closed
+    }
+
+    /// Records that a change was a `DEL` of markers that did not exist. The server does not replicate that, so
+    /// a replica can reach the offset after it without having followed until then. From now on, only the next
+    /// byte proves that.
+    pub(super) fn record_empty_delete(&self) {
+        self.state().has_empty_delete = true;
+    }
+
+    pub(super) fn has_empty_delete(&self) -> bool {
+        self.state().has_empty_delete
     }
 
     pub(super) fn remember(&self, written: Written) {
@@ -100,11 +113,13 @@ impl LastChange {
 
     /// Takes an offset of the server. It covers only a change from before the question.
     pub(super) fn learn_offset(&self, asked_at: Instant, offset: Option<u64>) {
-        if let Some(change) = &mut self.state().change
+        let mut state = self.state();
+        let beyond = u64::from(state.has_empty_delete);
+        if let Some(change) = &mut state.change
             && change.offset.is_none()
             && change.confirmed_at < asked_at
         {
-            change.offset = offset;
+            change.offset = offset.map(|offset| offset.saturating_add(beyond));
         }
     }
 
@@ -126,6 +141,8 @@ pub(super) struct Former {
     pub(super) server: Identity,
     pub(super) change: Change,
     pub(super) proof: Option<Written>,
+    /// The next connection may lead to the same server, and learn the offset of the change only then.
+    pub(super) has_empty_delete: bool,
     /// The server has moved the slot to another node of the cluster, and is still a primary.
     pub(super) has_handed_over: bool,
 }

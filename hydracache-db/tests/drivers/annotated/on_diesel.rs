@@ -236,7 +236,9 @@ async fn a_method_of_the_connection_invalidates_at_the_commit_too() {
 
     let Some(([mut writer, mut other], _)) = connections() else { return };
     writer.set_instrumentation(CommitHook::new());
-    writer.transaction(|conn| Counter::set(conn, 9).and(Err::<(), _>(Error::RollbackTransaction))).unwrap_err();
+    writer
+        .transaction(|conn| Counter::set(conn, 9).and(Err::<(), _>(Error::RollbackTransaction)))
+        .unwrap_err();
     assert_eq!(counter(&mut other), Ok(0));
     writer.transaction(|conn| Counter::set(conn, 5)).unwrap();
     assert_eq!(counter(&mut other), Ok(5));

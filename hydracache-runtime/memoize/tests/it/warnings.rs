@@ -150,7 +150,8 @@ fn a_context_for_each_shared_node_is_reported_and_the_root_fixes_it() {
         1 + tree[node].iter().map(|operand| height_in(tree, *operand)).max().unwrap_or(0)
     }
     if is_child() {
-        let tree: Vec<_> = (0..60).map(|level| if level == 0 { vec![] } else { vec![level - 1; 3] }).collect();
+        let tree: Vec<_> =
+            (0..60).map(|level| if level == 0 { vec![] } else { vec![level - 1; 3] }).collect();
         return assert_eq!([height(&shared_operands(9)), height_in(&tree, 59)], [9, 60]);
     }
     let warnings = warnings_of("a_context_for_each_shared", "HYDRACACHE_AUDIT", "off");
@@ -163,7 +164,11 @@ fn many_contexts_that_reuse_results_are_not_reported() {
     /// Each node has a recursion of its own, before those of its operands.
     #[memoize(context(node))]
     fn steps(node: &Node, left: u32) -> u32 {
-        if left == 0 { node.0.iter().map(|operand| steps(operand, 1)).sum() } else { 1 + steps(node, left - 1) }
+        if left == 0 {
+            node.0.iter().map(|operand| steps(operand, 1)).sum()
+        } else {
+            1 + steps(node, left - 1)
+        }
     }
     /// It changes its context once, and not at each level.
     #[memoize(context(text))]

@@ -8,6 +8,7 @@ use std::task::{Context, Poll};
 
 use futures_util::future::{BoxFuture, FutureExt as _};
 
+use super::spelling::{Spelling, find_respelled};
 use super::{BulkRun, Values};
 use crate::base::error::{CacheResult, Error};
 use crate::base::platform::{MaybeSend, sendable};
@@ -224,6 +225,14 @@ impl<K: Eq + Hash + Clone, E> BulkLoader for Lent<'_, K, E> {
 
     fn count_rows(&self) -> usize {
         self.rows.len()
+    }
+
+    fn find_respelled(&self, missing: &[usize]) -> Option<String> {
+        if self.rows.is_empty() {
+            return None;
+        }
+        let mut missing = missing.iter().map(|&at| Spelling::of(&self.keys[at]));
+        find_respelled(&mut missing, &mut self.rows.keys().map(Spelling::of))
     }
 
     fn store_rows(&mut self, read_stamp: ReadStamp, report: &dyn Fn(Error)) {

@@ -1,0 +1,74 @@
+//! Rows that a source returns under another spelling of a requested key, such as `Bob` for `bob`.
+//!
+//! The caller does not get such a row. Other unrequested rows are harmless, because a loader may prefetch.
+//!
+//! A key needs only `Hash`, so its text is taken from what it feeds to a hasher. That needs no code for each
+//! function, and works for strings inside tuples and structs too.
+
+use std::collections::HashMap;
+use std::hash::{DefaultHasher, Hash, Hasher};
+
+/// What a key feeds to a hasher.
+#[derive(Default)]
+pub(crate) struct Spelling {
+    /// Gets each text in lowercase and without trailing spaces, and all else as it is.
+    folded: DefaultHasher,
+    texts: Vec<String>,
+}
+
+impl Spelling {
+    pub(crate) fn of<K: Hash>(key: &K) -> Self {
+        let mut spelling = Self::default();
+        key.hash(&mut spelling);
+        spelling
+    }
+}
+
+/// Numbers are no text, although 65 and 97 have the bytes of `A` and `a`.
+macro_rules! write_numbers {
+    ($($method:ident: $number:ty),*) => {
+        $(fn $method(&mut self, number: $number) {
+            self.folded.$method(number);
+        })*
+    };
+}
+
+impl Hasher for Spelling {
+    fn write(&mut self, bytes: &[u8]) {
+        // A slice of numbers comes here too, and mostly has zero bytes.
+        match str::from_utf8(bytes) {
+            Ok(text) if !text.contains(char::is_control) => {
+                self.folded.write(text.trim_end_matches(' ').to_lowercase().as_bytes());
+                self.texts.push(text.to_owned());
+            }
+            _ => self.folded.write(bytes),
+        }
+    }
+
+    // The methods for signed numbers call these.
+    write_numbers!(write_u8: u8, write_u16: u16, write_u32: u32, write_u64: u64, write_u128: u128, write_usize: usize);
+
+    fn finish(&self) -> u64 {
+        self.folded.finish()
+    }
+}
+
+/// The cause for a report, if an `unasked` key differs from a `missing` one only in case or trailing spaces.
+pub(crate) fn find_respelled(
+    missing: &mut dyn Iterator<Item = Spelling>,
+    unasked: &mut dyn Iterator<Item = Spelling>,
+) -> Option<String> {
+    let with_text = missing.filter(|key| !key.texts.is_empty());
+    let missing: HashMap<u64, Spelling> = with_text.map(|key| (key.finish(), key)).collect();
+    if missing.is_empty() {
+        return None;
+    }
+    for returned in unasked {
+        let Some(asked) = missing.get(&returned.finish()) else { continue };
+        let mut pairs = asked.texts.iter().zip(&returned.texts);
+        if let Some((asked, returned)) = pairs.find(|(asked, returned)| asked != returned) {
+            return Some(format!("it was asked for `{asked:.256}`, and has returned `{returned:.256}`"));
+        }
+    }
+    None
+}
