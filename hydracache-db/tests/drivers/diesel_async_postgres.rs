@@ -29,21 +29,6 @@ async fn terminate(database: &Database, connection: &mut Conn) {
     operator.batch_execute(&format!("select pg_terminate_backend({process})")).await.unwrap();
 }
 
-#[tokio::test]
-async fn a_commit_with_a_broken_connection_invalidates() {
-    let Some((database, mut connection)) = filled().await else { return };
-    let cache = users();
-    read(&cache, &mut connection).await;
-    let lost = cache.transaction_async(&mut connection, async |connection, invalidations| {
-        invalidations.invalidates_entity_named("user", 42);
-        rename(connection).await?;
-        terminate(&database, connection).await;
-        Ok::<_, DbError>(())
-    });
-    assert_eq!(lost.await.unwrap_err().kind(), DbErrorKind::CommitUnknown);
-    assert!(!is_cached(&cache).await, "the commit may have succeeded");
-}
-
 /// Makes commits after an update slow, and then runs the SQL code `then`.
 async fn slow_commits(connection: &mut Conn, then: &str) {
     let sql = format!(

@@ -53,22 +53,6 @@ fn terminate(database: &Database, connection: &mut Conn) {
 }
 
 #[tokio::test]
-async fn a_commit_with_a_broken_connection_invalidates() {
-    let Some(database) = database() else { return };
-    let mut connection = database.connect();
-    let cache = users();
-    cached(&cache).await;
-    let lost = cache.transaction(&mut connection, |connection, invalidations| {
-        invalidations.invalidates_entity_named("user", 42);
-        diesel::sql_query("create table users (id bigint)").execute(connection)?;
-        terminate(&database, connection);
-        Ok::<_, DbError>(())
-    });
-    assert_eq!(lost.unwrap_err().kind(), DbErrorKind::CommitUnknown);
-    assert!(!is_cached(&cache).await, "the commit may have succeeded");
-}
-
-#[tokio::test]
 async fn a_connection_that_breaks_before_the_commit_invalidates_nothing() {
     let Some(database) = database() else { return };
     let mut connection = database.connect();

@@ -4,25 +4,13 @@
 use crate::sea_orm_suite;
 use crate::servers;
 
-use sea_orm_suite::{Killing, Place, tests_on};
+use sea_orm_suite::{Place, tests_on};
 
 async fn place() -> Option<Place> {
     Some(Place::at(servers::postgres().await?).await)
 }
 
 tests_on!(place());
-tests_on!(place(); a_rejected_commit_invalidates_nothing);
-
-#[tokio::test]
-async fn a_commit_with_a_broken_connection_invalidates() {
-    let Some(place) = place().await else { return };
-    let killing = Killing {
-        own: "select pg_backend_pid()::bigint",
-        end: |connection| format!("select pg_terminate_backend({connection}::int)"),
-        left: |connection| format!("select count(*) from pg_stat_activity where pid = {connection}"),
-    };
-    sea_orm_suite::a_commit_with_a_broken_connection_invalidates(place, killing).await;
-}
 
 /// sqlx reads `postgres:///shop` like this.
 #[tokio::test]

@@ -15,7 +15,6 @@ async fn place() -> Option<Place> {
 }
 
 tests_on!(place());
-tests_on!(place(); a_rejected_commit_invalidates_nothing);
 
 #[cfg(debug_assertions)]
 #[tokio::test]

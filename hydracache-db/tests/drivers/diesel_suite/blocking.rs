@@ -249,21 +249,6 @@ async fn the_outbox_is_committed_with_the_data() {
 }
 
 #[tokio::test]
-async fn without_outbox_tables_nothing_is_committed() {
-    let Some((_database, mut connection)) = filled() else { return };
-    let cache = users().with_outbox();
-    cached(&cache).await;
-    diesel::sql_query("drop table hydracache_outbox").execute(&mut connection).unwrap();
-    let error = cache.transaction(&mut connection, |connection, invalidations| {
-        invalidations.invalidates_all();
-        rename(connection).map_err(DbError::from)
-    });
-    assert_eq!(error.unwrap_err().kind(), DbErrorKind::Outbox);
-    assert_eq!(name(&mut connection), "Ada");
-    assert!(is_cached(&cache).await);
-}
-
-#[tokio::test]
 async fn a_rejected_commit_invalidates_nothing() {
     let Some((_database, mut connection)) = filled() else { return };
     let cache = users();

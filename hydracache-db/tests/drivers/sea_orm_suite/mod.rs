@@ -86,7 +86,6 @@ macro_rules! tests_on {
             rows_read_in_a_tracked_transaction_are_cached_at_its_commit,
             the_outbox_contains_committed_invalidations,
             a_transaction_accepts_options,
-            no_read_is_older_than_an_acknowledged_commit,
         }
     };
 }

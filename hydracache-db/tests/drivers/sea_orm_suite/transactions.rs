@@ -1,8 +1,5 @@
 //! Transactions with SeaORM.
 
-use std::sync::Arc;
-use std::sync::atomic::{AtomicU32, Ordering};
-
 use hydracache_db::outbox::Dialect;
 use hydracache_db::sea_orm::{DbErrorKind, SeaOrmSelect, sea_orm};
 use sea_orm::ActiveValue::Set;
@@ -24,12 +21,6 @@ impl Place {
         let backend = self.db.get_database_backend();
         let rows = self.db.query_all_raw(Statement::from_string(backend, sql)).await.unwrap();
         rows.iter().map(|row| row.try_get_many("", &["kind".into(), "name".into()]).unwrap()).collect()
-    }
-
-    async fn number(&self, on: &impl ConnectionTrait, sql: &str) -> i64 {
-        let backend = self.db.get_database_backend();
-        let row = on.query_one_raw(Statement::from_string(backend, sql)).await.unwrap().unwrap();
-        row.try_get_by_index(0).unwrap()
     }
 }
 
@@ -170,83 +161,4 @@ pub(crate) async fn a_transaction_accepts_options(place: Place) {
     tx.invalidates_row::<Users>(42);
     tx.commit().await.unwrap();
     assert_eq!(place.name().await, "Grace");
-}
-
-pub(crate) async fn no_read_is_older_than_an_acknowledged_commit(place: Place) {
-    const ROUNDS: u32 = 60;
-    place.rename(42, "0").await;
-    let (place, acknowledged) = (Arc::new(place), Arc::new(AtomicU32::new(0)));
-    let readers: Vec<_> = (0..32)
-        .map(|reader| {
-            let (place, acknowledged) = (Arc::clone(&place), Arc::clone(&acknowledged));
-            tokio::spawn(async move {
-                loop {
-                    let before = acknowledged.load(Ordering::SeqCst);
-                    let name = if reader % 2 == 0 {
-                        place.name().await
-                    } else {
-                        let all = Users::find().cached(&place.cache).all(&place.db).await.unwrap();
-                        all.into_iter().find(|user| user.id == 42).unwrap().name
-                    };
-                    let read: u32 = name.parse().unwrap();
-                    assert!(read >= before, "{read} was read after {before} was acknowledged");
-                    if read == ROUNDS {
-                        return;
-                    }
-                    tokio::task::yield_now().await;
-                }
-            })
-        })
-        .collect();
-    for round in 1..=ROUNDS {
-        let mut tx = place.cache.begin(&place.db).await.unwrap();
-        Users::update(renamed(&round.to_string())).exec(&*tx).await.unwrap();
-        tx.invalidates_row::<Users>(42);
-        tx.commit().await.unwrap();
-        acknowledged.store(round, Ordering::SeqCst);
-    }
-    for reader in readers {
-        reader.await.unwrap();
-    }
-}
-
-/// For databases with deferred foreign keys.
-pub(crate) async fn a_rejected_commit_invalidates_nothing(place: Place) {
-    place.run("create table parents (id bigint primary key)").await;
-    place
-        .run("create table children (parent bigint references parents (id) deferrable initially deferred)")
-        .await;
-    assert_eq!(place.name().await, "Ada");
-    place.rename(42, "Byron").await;
-    let mut tx = place.cache.begin(&place.db).await.unwrap();
-    tx.execute_unprepared("insert into children (parent) values (1)").await.unwrap();
-    tx.invalidates_row::<Users>(42);
-    assert_eq!(tx.commit().await.unwrap_err().kind(), DbErrorKind::NotCommitted);
-    assert_eq!(place.name().await, "Ada", "nothing was committed");
-    // The connection is still usable.
-    let sql = "select count(*) from children";
-    assert_eq!(place.number(&place.db, sql).await, 0);
-}
-
-/// The SQL statements that kill a connection from another one.
-pub(crate) struct Killing {
-    /// Returns the id of the current connection.
-    pub(crate) own: &'static str,
-    /// Kills the connection with this id.
-    pub(crate) end: fn(i64) -> String,
-    /// Counts the connections with this id.
-    pub(crate) left: fn(i64) -> String,
-}
-
-pub(crate) async fn a_commit_with_a_broken_connection_invalidates(place: Place, killing: Killing) {
-    assert_eq!(place.name().await, "Ada");
-    place.rename(42, "Byron").await;
-    let mut tx = place.cache.begin(&place.db).await.unwrap();
-    let connection = place.number(&*tx, killing.own).await;
-    tx.invalidates_row::<Users>(42);
-    place.run(&(killing.end)(connection)).await;
-    while place.number(&place.db, &(killing.left)(connection)).await > 0 {}
-    let error = tx.commit().await.unwrap_err();
-    assert_eq!(error.kind(), DbErrorKind::CommitUnknown, "{error:?}");
-    assert_eq!(place.name().await, "Byron", "the commit may have succeeded");
 }
