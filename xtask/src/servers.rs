@@ -22,6 +22,7 @@ use anyhow::Context as _;
 use chromedriver::ChromeDriver;
 pub(crate) use install::ensure_installed as install;
 use keeper::Keeper;
+pub(crate) use keeper::Server;
 use postgres::Postgres;
 
 /// A server, or another program that tests need.
@@ -34,8 +35,8 @@ pub(crate) struct Kind {
     /// The programs that other systems must have.
     programs: &'static str,
     is_installed: fn() -> bool,
-    /// The xtask task of the keeper.
-    task: &'static str,
+    /// What its keeper runs.
+    server: Option<Server>,
 }
 
 impl Kind {
@@ -46,7 +47,11 @@ impl Kind {
         programs: &'static str,
         is_installed: fn() -> bool,
     ) -> Self {
-        Self { name, variable: "", package, programs, is_installed, task: "" }
+        Self { name, variable: "", package, programs, is_installed, server: None }
+    }
+
+    fn start_keeper(&self) -> anyhow::Result<Keeper> {
+        Keeper::start(self.server.expect("only servers are started, not tools"))
     }
 }
 
@@ -57,7 +62,7 @@ const KINDS: [Kind; 5] = [
         package: "postgresql",
         programs: "initdb, pg_ctl",
         is_installed: postgres::is_installed,
-        task: "keep-postgres",
+        server: Some(Server::Postgres),
     },
     Kind {
         name: "MariaDB",
@@ -65,7 +70,7 @@ const KINDS: [Kind; 5] = [
         package: "mariadb-server",
         programs: "mariadbd, mariadb-install-db",
         is_installed: mysql::has_mariadb,
-        task: "keep-mariadb",
+        server: Some(Server::Mariadb),
     },
     Kind {
         name: "Redis",
@@ -73,7 +78,7 @@ const KINDS: [Kind; 5] = [
         package: "redis-server",
         programs: "redis-server or valkey-server",
         is_installed: || plain::REDIS.is_installed(),
-        task: "keep-redis",
+        server: Some(Server::Redis),
     },
     Kind {
         name: "NATS",
@@ -81,7 +86,7 @@ const KINDS: [Kind; 5] = [
         package: "nats-server",
         programs: "nats-server",
         is_installed: || plain::NATS.is_installed(),
-        task: "keep-nats",
+        server: Some(Server::Nats),
     },
     CHROMEDRIVER,
 ];
@@ -92,7 +97,7 @@ const CHROMEDRIVER: Kind = Kind {
     package: "chromium-driver",
     programs: "chromedriver, chromium",
     is_installed: chromedriver::is_installed,
-    task: "keep-chromedriver",
+    server: Some(Server::Chromedriver),
 };
 
 /// Not among the others, because Debian has no package of it.
@@ -102,7 +107,7 @@ const MYSQL: Kind = Kind {
     package: "mysql-server",
     programs: "mysqld",
     is_installed: || conda::MYSQL.program().is_some(),
-    task: "keep-mysql",
+    server: Some(Server::Mysql),
 };
 
 /// The tests of these proxies start them.
@@ -148,7 +153,7 @@ impl Servers {
 
         // All servers start at the same time; then we wait for each.
         let mut keepers: Vec<Keeper> =
-            wanted.iter().map(|kind| Keeper::start(kind.task)).collect::<Result<_, _>>()?;
+            wanted.iter().map(|kind| kind.start_keeper()).collect::<Result<_, _>>()?;
         let mut variables = Vec::new();
         for (kind, keeper) in wanted.iter().zip(&mut keepers) {
             let url = keeper.url().with_context(|| format!("{} did not start", kind.name))?;
@@ -170,7 +175,7 @@ impl Servers {
             return Ok(Self::default());
         }
         install(&[&CHROMEDRIVER])?;
-        let mut keeper = Keeper::start(CHROMEDRIVER.task)?;
+        let mut keeper = CHROMEDRIVER.start_keeper()?;
         let url = keeper.url().context("ChromeDriver did not start")?;
         Ok(Self { variables: vec![(CHROMEDRIVER.variable, url)], _keepers: vec![keeper] })
     }
@@ -209,34 +214,16 @@ pub(crate) fn run() -> anyhow::Result<()> {
     Ok(())
 }
 
-/// `cargo xtask keep-postgres`.
-pub(crate) fn keep_postgres() -> anyhow::Result<()> {
-    keeper::keep(Postgres::start)
-}
-
-/// `cargo xtask keep-mariadb`.
-pub(crate) fn keep_mariadb() -> anyhow::Result<()> {
-    keeper::keep(mysql::start_mariadb)
-}
-
-/// `cargo xtask keep-mysql`.
-pub(crate) fn keep_mysql() -> anyhow::Result<()> {
-    keeper::keep(mysql::start_mysql)
-}
-
-/// `cargo xtask keep-redis`.
-pub(crate) fn keep_redis() -> anyhow::Result<()> {
-    keeper::keep(|| plain::REDIS.start())
-}
-
-/// `cargo xtask keep-nats`.
-pub(crate) fn keep_nats() -> anyhow::Result<()> {
-    keeper::keep(|| plain::NATS.start())
-}
-
-/// `cargo xtask keep-chromedriver`.
-pub(crate) fn keep_chromedriver() -> anyhow::Result<()> {
-    keeper::keep(ChromeDriver::start)
+/// `cargo xtask keep`.
+pub(crate) fn keep(server: Server) -> anyhow::Result<()> {
+    match server {
+        Server::Postgres => keeper::keep(Postgres::start),
+        Server::Mariadb => keeper::keep(mysql::start_mariadb),
+        Server::Mysql => keeper::keep(mysql::start_mysql),
+        Server::Redis => keeper::keep(|| plain::REDIS.start()),
+        Server::Nats => keeper::keep(|| plain::NATS.start()),
+        Server::Chromedriver => keeper::keep(ChromeDriver::start),
+    }
 }
 
 /// Whether an environment variable has a URL. An empty variable counts as not set.
