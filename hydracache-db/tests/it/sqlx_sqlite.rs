@@ -164,14 +164,13 @@ async fn errors_have_context() {
     let refused = sqlx::query_as("select * from nowhere");
     let error = users.collection::<User>("users").sqlx_all(&pool, refused).await.unwrap_err();
     assert_eq!(error.kind(), DbErrorKind::Query);
-    let held = pool.acquire().await.unwrap();
-    let slow = pool.options().clone();
-    drop((held, slow));
     pool.close().await;
     let closed = sqlx::query_as("select id, name from users");
     let error = users.collection::<User>("users").sqlx_all(&pool, closed).await.unwrap_err();
     assert_eq!(error.kind(), DbErrorKind::PoolExhausted);
-    assert!(users.cache().diagnostics().await.is_empty() || users.cache().stats().loads > 0);
+    for key in ["db:user:7", "db:user:42", "db:users"] {
+        assert!(!users.cache().contains_key(key).await, "the error of {key} is not cached");
+    }
 }
 
 #[tokio::test]
