@@ -42,7 +42,8 @@ pub(crate) fn measure(effort: Effort) -> Section {
         let figures = take_turns(case.name, LIBRARIES.map(|library| library.name), effort);
         let mut line = vec![case.name.to_owned()];
         line.extend(figures.iter().map(|library| short(library.median())));
-        line.push(short(named(&figures, MEMOIZE).ratio(named(&figures, PLAIN_CACHED))));
+        // The project's README divides the medians of this table. `Figures::ratio` would give another figure.
+        line.push(short(named(&figures, MEMOIZE).median() / named(&figures, PLAIN_CACHED).median()));
         section.line(line);
     }
     section
