@@ -51,7 +51,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - run: rustup toolchain install stable --profile minimal
-      - run: cargo check --locked --all-features --workspace --lib --exclude hydracache-examples
+      - run: cargo check --locked --all-features --workspace --lib --exclude hydracache-examples --exclude hydracache-system-tests
       - run: cargo xtask test --quick
       - run: cargo test --locked --package hydracache-ui-tests
       # A new compiler must not warn about generated code.
@@ -74,5 +74,5 @@ jobs:
         with:
           version: "3.x"
           repo-token: ${{ secrets.GITHUB_TOKEN }}
-      - run: cargo check --locked --all-features --workspace --lib --exclude hydracache-examples
+      - run: cargo check --locked --all-features --workspace --lib --exclude hydracache-examples --exclude hydracache-system-tests
       - run: cargo test --locked --package hydracache-platforms

@@ -8,12 +8,11 @@ use std::time::{Duration, Instant};
 
 use diesel::connection::SimpleConnection as _;
 use diesel::{Connection as _, PgConnection};
+use hydracache::tier::Marker;
 use reqwest::{Client, Method, StatusCode};
 use serde_json::Value;
+use test_tools::random::Random;
 use test_tools::servers::{redis, server};
-
-use super::unique;
-use crate::random::Random;
 
 /// The time after which the tier promises that no other process returns an old value.
 const LEASE: Duration = Duration::from_secs(1);
@@ -143,7 +142,7 @@ impl Checker {
 #[tokio::test]
 async fn no_answer_is_stale_and_the_tier_never_fails() {
     let (Some(postgres), Some(redis)) = (server("HYDRACACHE_TEST_POSTGRES"), redis()) else { return };
-    let name = unique();
+    let name = format!("test{:x}", u128::from_le_bytes(*Marker::random().as_bytes()));
     PgConnection::establish(&postgres).unwrap().batch_execute(&format!("create database {name}")).unwrap();
     let database = format!("{}/{name}", postgres.rsplit_once('/').unwrap().0);
     let mut processes = [(); 2].map(|()| Process::start(&database, &redis));

@@ -1,6 +1,8 @@
 //! The programs and recipes of the guide that a documentation test cannot run.
 #![allow(clippy::unwrap_used, reason = "a test may unwrap")]
 
+#[cfg(feature = "actix")]
+mod actix_diesel;
 mod advice;
 mod command;
 mod computations;

@@ -2,10 +2,12 @@
 
 use std::process::Command;
 
-use crate::browser::{Browser, airports};
+use test_fixtures::browser::Browser;
+
+use crate::airports;
 
 fn forgetful(audit: &str) -> Command {
-    let mut service = airports();
+    let mut service = airports::command();
     service.arg("--forget").env("HYDRACACHE_AUDIT", audit);
     service
 }

@@ -2,10 +2,10 @@
 
 use hydracache::HydraCacheRegistry;
 use hydracache::actuator::{self, HydraCacheActuator};
+use test_fixtures::behind_proxy;
+use test_fixtures::browser::Browser;
 
 use crate::audit::expect;
-use crate::behind_proxy;
-use crate::browser::Browser;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_page_names_a_node_that_is_cut_off() {

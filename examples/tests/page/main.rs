@@ -5,27 +5,17 @@
 
 #![allow(clippy::unwrap_used, reason = "a test may unwrap")]
 
-// `nodes.rs` names the crate with the types, which `hydracache` re-exports.
-extern crate hydracache as hydracache_runtime;
-
+mod airports;
 mod audit;
-#[path = "../cluster/behind_proxy.rs"]
-mod behind_proxy;
-mod browser;
 mod cluster;
-mod gauges;
 mod memoized;
 mod nginx;
-#[allow(dead_code, reason = "these tests use some of the items")]
-#[path = "../../../hydracache-cluster/tests/network/nodes.rs"]
-mod nodes;
 #[cfg(feature = "sandbox")]
 mod sandbox;
 mod writes;
 
 use std::time::Duration;
 
-use browser::Browser;
 use serde_json::json;
 use test_tools::{ports, speed};
 
@@ -38,7 +28,7 @@ const FIRST_PAINT: Duration = Duration::from_secs(1);
 
 #[tokio::test]
 async fn the_first_visit_is_short_and_loads_nothing_from_elsewhere() {
-    Browser::test(async |browser| {
+    airports::test(async |browser| {
         let resources = browser
             .value(
                 "[...performance.getEntriesByType('navigation'), ...performance.getEntriesByType('resource')]
@@ -64,7 +54,7 @@ async fn the_first_visit_is_short_and_loads_nothing_from_elsewhere() {
 
 #[tokio::test]
 async fn each_view_is_legible_on_each_screen_in_light_and_dark() {
-    Browser::test(async |browser| {
+    airports::test(async |browser| {
         for theme in ["light", "dark"] {
             browser.run(&format!("document.documentElement.dataset.theme = '{theme}'")).await;
             for view in VIEWS {
@@ -105,7 +95,7 @@ async fn a_function_with_new_keys_and_long_names_of_writers_is_shown_as_it_is() 
           const counts = { calls: 100, hits: 44, misses: 56, missed: { first: 56 } };
           return Response.json({ ...(await answer.json()), ...counts, invalidated_by });
         };";
-    Browser::test(async |browser| {
+    airports::test(async |browser| {
         browser.run(changed).await;
         browser.resize(1400, 900).await;
         browser.show("functions/airports.rank").await;
@@ -129,7 +119,7 @@ async fn a_cache_that_costs_time_says_so_and_namesakes_stay_apart() {
           Object.assign(report.functions[1], { name: 'app::users::service::find' });
           return Response.json(report);
         };";
-    Browser::test(async |browser| {
+    airports::test(async |browser| {
         browser.run(changed).await;
         let texts =
             [r"cost callers 1.2\ss more", r"10 writes waited 400\sms", r"−800\sms", "users::service::find"];
@@ -164,7 +154,7 @@ const LONG_LISTS: &str = "
 
 #[tokio::test]
 async fn the_list_of_functions_can_be_sorted_and_searched() {
-    Browser::test(async |browser| {
+    airports::test(async |browser| {
         let names = "[...document.querySelectorAll('tbody th a')].map((link) => link.textContent)";
         browser.click("Function").await;
         browser.until(&format!("{names}.length > 4 && {names}.join() === {names}.sort().join()")).await;
@@ -189,7 +179,7 @@ async fn the_list_of_functions_can_be_sorted_and_searched() {
 #[tokio::test]
 async fn the_page_names_the_most_wasteful_function_and_its_cure_works() {
     let mut cure = String::new();
-    Browser::test(async |browser| {
+    airports::test(async |browser| {
         let problem = "document.querySelector('.problems li')?.innerText";
         browser.until(&format!("{problem}?.includes('airports.rank')")).await;
         let found = browser.value(&format!("{problem}.match(/HYDRACACHE_\\w+=\\w+/)[0]")).await;
@@ -199,7 +189,7 @@ async fn the_page_names_the_most_wasteful_function_and_its_cure_works() {
     })
     .await;
     let Some((variable, ttl)) = cure.split_once('=') else { return assert!(cure.is_empty(), "{cure}") };
-    Browser::test_with(&[(variable, ttl)], async |browser| {
+    airports::test_with(&[(variable, ttl)], async |browser| {
         browser.show("functions/airports.rank").await;
         browser.until("parseFloat(document.querySelector('.because .saved').textContent) > 50").await;
     })
@@ -210,7 +200,7 @@ async fn the_page_names_the_most_wasteful_function_and_its_cure_works() {
 async fn a_tier_on_the_disk_is_shown_with_its_size_and_hits() {
     let folder = tempfile::tempdir().unwrap();
     let setting = ("HYDRACACHE_CACHES__DEFAULT__DISK", folder.path().to_str().unwrap());
-    Browser::test_with(&[setting], async |browser| {
+    airports::test_with(&[setting], async |browser| {
         browser.click("Disk").await;
         browser.until(r"/Does the disk help\?[^]*Size\s+[1-9][^]*of at most 1[^]*Hits\s+\d/i.test(document.body.innerText)").await;
         assert_eq!(browser.problems().await, [""; 0]);
@@ -221,7 +211,7 @@ async fn a_tier_on_the_disk_is_shown_with_its_size_and_hits() {
 
 #[tokio::test]
 async fn a_function_with_its_own_size_is_shown_with_how_full_it_is() {
-    Browser::test_with(&[("HYDRACACHE_FUNCTIONS__AIRPORTS_RANK__MAX_CAPACITY", "3")], async |browser| {
+    airports::test_with(&[("HYDRACACHE_FUNCTIONS__AIRPORTS_RANK__MAX_CAPACITY", "3")], async |browser| {
         for (view, more) in [("functions/airports.rank", ""), ("memory", "max_capacity[^]*")] {
             browser.show(view).await;
             browser
@@ -236,7 +226,7 @@ async fn a_function_with_its_own_size_is_shown_with_how_full_it_is() {
 
 #[tokio::test]
 async fn pause_and_theme() {
-    Browser::test(async |browser| {
+    airports::test(async |browser| {
         browser.click("Live").await;
         browser.until("document.querySelector('.pulse.off')").await;
         browser.click("Paused").await;
@@ -253,7 +243,7 @@ async fn pause_and_theme() {
 
 #[tokio::test]
 async fn long_lists_are_shown_in_part_and_then_as_a_whole() {
-    Browser::test(async |browser| {
+    airports::test(async |browser| {
         browser.until("document.querySelector('.problems li')").await;
         browser.run(LONG_LISTS).await;
         let problems = |count| format!("document.querySelectorAll('.problems li').length === {count}");
@@ -267,7 +257,7 @@ async fn long_lists_are_shown_in_part_and_then_as_a_whole() {
 
 #[tokio::test]
 async fn keys_and_choices() {
-    Browser::test(async |browser| {
+    airports::test(async |browser| {
         let chart = "document.querySelector('[data-chart]')";
         let press = |target: &str, key: &str| {
             format!("{target}.dispatchEvent(new KeyboardEvent('keydown', {{ key: '{key}', bubbles: true }}))")

@@ -5,8 +5,7 @@ use axum::{Json, Router};
 use hydracache::actuator::{BearerToken, HydraCacheActuator};
 use hydracache::{Runtime, cached, memoize};
 use serde_json::{Value, json};
-
-use crate::browser::Browser;
+use test_fixtures::browser::Browser;
 
 #[memoize(max_capacity = "unlimited")]
 fn fibonacci(n: u64) -> u64 {

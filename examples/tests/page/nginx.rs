@@ -8,10 +8,9 @@ use std::process::{Child, Command};
 use hydracache::actuator::{self, BearerToken, HydraCacheActuator};
 use hydracache::{HydraCache, Runtime, cached};
 use tempfile::TempDir;
+use test_fixtures::browser::Browser;
 use test_tools::proxy::Proxy;
 use test_tools::wait::until;
-
-use crate::browser::Browser;
 
 const TOKEN: &str = "a-long-random-text";
 

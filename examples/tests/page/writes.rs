@@ -1,10 +1,12 @@
 //! The buttons that change a cache, and what the page then says.
 
-use crate::browser::Browser;
+use test_fixtures::browser::Browser;
+
+use crate::airports;
 
 #[tokio::test]
 async fn a_key_is_explained_and_removed() {
-    Browser::test(async |browser| {
+    airports::test(async |browser| {
         browser.hold_messages().await;
         browser.show("explain/").await;
         // A country in which the traffic renames no airport. That would invalidate the key at any moment.
@@ -30,7 +32,7 @@ async fn a_key_is_explained_and_removed() {
 
 #[tokio::test]
 async fn a_function_is_bypassed_refreshed_and_invalidated() {
-    Browser::test(async |browser| {
+    airports::test(async |browser| {
         browser.hold_messages().await;
         browser.show("functions/airports.nearby").await;
         browser.click("Refresh entries…").await;
@@ -59,7 +61,7 @@ async fn bypass(browser: &Browser) {
 
 #[tokio::test]
 async fn a_message_does_not_end_with_the_one_before_it() {
-    Browser::test(async |browser| {
+    airports::test(async |browser| {
         browser.hold_messages().await;
         browser.show("functions/airports.nearby").await;
         bypass(browser).await;
@@ -81,7 +83,7 @@ const FAILS_AFTER_THE_DRY_RUN: &str = "
 
 #[tokio::test]
 async fn a_write_that_fails_shows_the_reason() {
-    Browser::test(async |browser| {
+    airports::test(async |browser| {
         browser.hold_messages().await;
         browser.show("functions/airports.nearby").await;
         browser.run(FAILS_AFTER_THE_DRY_RUN).await;
@@ -105,7 +107,7 @@ const ANSWERS_LATE: &str = "
 
 #[tokio::test]
 async fn a_late_answer_does_not_confirm_the_next_write() {
-    Browser::test(async |browser| {
+    airports::test(async |browser| {
         browser.hold_messages().await;
         browser.show("functions/airports.nearby").await;
         browser.run(ANSWERS_LATE).await;
@@ -128,7 +130,7 @@ const WANTS_A_TOKEN: &str = "
 
 #[tokio::test]
 async fn a_write_asks_for_a_token() {
-    Browser::test(async |browser| {
+    airports::test(async |browser| {
         browser.show("functions/airports.nearby").await;
         browser.run(WANTS_A_TOKEN).await;
         browser.click("Refresh entries…").await;

@@ -4,7 +4,6 @@
 #![allow(dead_code, reason = "each test binary uses some of the items")]
 
 pub(crate) mod caller;
-pub(crate) mod function;
 pub(crate) mod joiner;
 pub(crate) mod kept;
 pub(crate) mod lease;
@@ -16,6 +15,7 @@ use std::future::Future;
 use std::task::Poll;
 
 use hydracache_runtime::{Eviction, HydraCache};
+pub(crate) use test_function as function;
 pub(crate) use test_tools::source;
 #[allow(unused_imports, reason = "each test binary uses some of the items")]
 pub(crate) use test_tools::wait::within;

@@ -1,7 +1,7 @@
 //! An annotated function, written out as its attribute would write it.
 //!
 //! Tags that are known only once the value is known exist for annotated functions alone, so this is the way
-//! to them.
+//! to them. It is not in `test_tools`, because each program that links it has this function registered.
 
 use std::convert::Infallible;
 use std::future::Future;
@@ -12,8 +12,7 @@ use hydracache_runtime::codegen::{
     KeyBuf, Lookup, Outlives, Plain, Returned, Submitted, ValueFormat, inventory,
 };
 use hydracache_runtime::{CacheOptions, HydraCache, Runtime, WriteReceipt};
-
-use super::source::Row;
+use test_tools::source::Row;
 
 static SITE: CallSite = CallSite::new(Facts {
     name: "rows.get",
@@ -26,12 +25,12 @@ static SITE: CallSite = CallSite::new(Facts {
 inventory::submit!(Submitted(&SITE));
 
 /// The tag that is declared before a load.
-pub(crate) fn declared_tag(key: u64) -> String {
+pub fn declared_tag(key: u64) -> String {
     format!("row:{key}")
 }
 
 /// The tag that the loaded row brings along.
-pub(crate) fn late_tag(key: u64) -> String {
+pub fn late_tag(key: u64) -> String {
     format!("late:{key}")
 }
 
@@ -41,19 +40,21 @@ fn finish(row: &Row, draft: &mut EntryOverrides) {
 
 /// The function in a runtime of its own.
 #[derive(Debug, Clone)]
-pub(crate) struct Function {
-    pub(crate) cache: HydraCache,
+pub struct Function {
+    /// The default cache of that runtime.
+    pub cache: HydraCache,
     runtime: Runtime,
 }
 
 impl Function {
-    pub(crate) fn new(cache: HydraCache) -> Self {
+    /// Builds the runtime around this cache.
+    pub fn new(cache: HydraCache) -> Self {
         let runtime = Runtime::builder().cache(cache.clone()).build().expect("nothing is wrong with it");
         Self { cache, runtime }
     }
 
     /// The text of the key of a call, as raw operations need it.
-    pub(crate) fn key(key: u64) -> String {
+    pub fn key(key: u64) -> String {
         entry(key).key().as_str().to_owned()
     }
 
@@ -66,7 +67,7 @@ impl Function {
     }
 
     /// The cached row, without a load.
-    pub(crate) fn get(&self, key: u64) -> Option<Row> {
+    pub fn get(&self, key: u64) -> Option<Row> {
         match self.lookup::<Plain<Row>>(key, never_fails()) {
             Lookup::Hit(row) => Some(row),
             Lookup::Miss(_) => None,
@@ -74,13 +75,13 @@ impl Function {
     }
 
     /// The same in the thread-local cache alone.
-    pub(crate) fn get_thread_local(&self, key: u64) -> Option<Row> {
+    pub fn get_thread_local(&self, key: u64) -> Option<Row> {
         self.runtime
             .sync_scope(|| entries::<Plain<Row>>(never_fails()).look_in_hot_cache(|text| write(key, text)))
     }
 
     /// A call whose load outlives it.
-    pub(crate) async fn call<Fut>(&self, key: u64, loader: impl FnOnce() -> Fut) -> Row
+    pub async fn call<Fut>(&self, key: u64, loader: impl FnOnce() -> Fut) -> Row
     where
         Fut: Future<Output = Row> + Send + 'static,
     {
@@ -91,7 +92,7 @@ impl Function {
     }
 
     /// A call that loads whatever is cached or under way.
-    pub(crate) async fn refresh<Fut>(&self, key: u64, loader: impl FnOnce() -> Fut) -> Row
+    pub async fn refresh<Fut>(&self, key: u64, loader: impl FnOnce() -> Fut) -> Row
     where
         Fut: Future<Output = Row> + Send + 'static,
     {
@@ -99,7 +100,7 @@ impl Function {
     }
 
     /// A call whose load borrows from its caller.
-    pub(crate) async fn call_in_place<Fut>(&self, key: u64, loader: impl FnOnce() -> Fut) -> Row
+    pub async fn call_in_place<Fut>(&self, key: u64, loader: impl FnOnce() -> Fut) -> Row
     where
         Fut: Future<Output = Row>,
     {
@@ -110,7 +111,7 @@ impl Function {
     }
 
     /// A call that may fail, and whose load borrows from its caller.
-    pub(crate) async fn try_call<E, Fut>(
+    pub async fn try_call<E, Fut>(
         &self,
         key: u64,
         error_cloner: ErrorCloner<E>,
@@ -126,26 +127,30 @@ impl Function {
     }
 
     /// A call from a thread that may block.
-    pub(crate) fn call_blocking(&self, key: u64, loader: impl FnOnce() -> Row) -> Row {
+    pub fn call_blocking(&self, key: u64, loader: impl FnOnce() -> Row) -> Row {
         match self.lookup::<Plain<Row>>(key, never_fails()) {
             Lookup::Hit(row) => row,
             Lookup::Miss(miss) => miss.run_blocking(options(key), loader),
         }
     }
 
-    pub(crate) fn put(&self, row: Row) -> WriteReceipt {
+    /// Stores a row without a load.
+    pub fn put(&self, row: Row) -> WriteReceipt {
         self.runtime.sync_scope(|| entry(row.key).put(options(row.key), row))
     }
 
-    pub(crate) fn invalidate(&self, key: u64) -> WriteReceipt<bool> {
+    /// Invalidates the entry of one call.
+    pub fn invalidate(&self, key: u64) -> WriteReceipt<bool> {
         self.runtime.sync_scope(|| entry(key).invalidate())
     }
 
-    pub(crate) fn expire(&self, key: u64) -> WriteReceipt<bool> {
+    /// Lets the entry of one call expire.
+    pub fn expire(&self, key: u64) -> WriteReceipt<bool> {
         self.runtime.sync_scope(|| entry(key).expire())
     }
 
-    pub(crate) fn clear(&self) -> WriteReceipt {
+    /// Invalidates all entries of the function.
+    pub fn clear(&self) -> WriteReceipt {
         self.runtime.sync_scope(|| codegen::clear(&SITE, None))
     }
 }

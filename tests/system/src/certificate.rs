@@ -4,7 +4,7 @@ use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _, chown};
 use std::path::Path;
 
 /// Installs a self-signed certificate. The server starts to use it a moment later.
-pub(crate) async fn enable_tls(pool: &sqlx::PgPool) {
+pub async fn enable_tls(pool: &sqlx::PgPool) {
     let data: String = sqlx::query_scalar("show data_directory").fetch_one(pool).await.unwrap();
     let own = rcgen::generate_simple_self_signed(["localhost".to_owned()]).unwrap();
     for (name, pem) in [("server.crt", own.cert.pem()), ("server.key", own.signing_key.serialize_pem())] {

@@ -1,4 +1,4 @@
-//! Reads the advice of the page. Tests of other packages include this file.
+//! Reads the advice of the page.
 
 use std::collections::HashMap;
 
@@ -10,22 +10,22 @@ use serde_json::Value;
 use tower::ServiceExt as _;
 
 /// The cure for each kind of warning.
-pub(crate) type Cures = HashMap<String, String>;
+pub type Cures = HashMap<String, String>;
 
 /// What the page of this runtime advises.
-pub(crate) async fn cures(runtime: &Runtime) -> Cures {
+pub async fn cures(runtime: &Runtime) -> Cures {
     cures_after(runtime, async {}).await
 }
 
 /// The same for rules about rates: those count only the calls since the start of the actuator.
-pub(crate) async fn cures_after(runtime: &Runtime, work: impl Future<Output = ()>) -> Cures {
+pub async fn cures_after(runtime: &Runtime, work: impl Future<Output = ()>) -> Cures {
     let text = |value: &Value| value.as_str().unwrap().to_owned();
     let warnings = warnings_after(runtime, work).await;
     warnings.iter().map(|one| (text(&one["kind"]), text(&one["cure"]))).collect()
 }
 
 /// The whole warnings of `/health`.
-pub(crate) async fn warnings_after(runtime: &Runtime, work: impl Future<Output = ()>) -> Vec<Value> {
+pub async fn warnings_after(runtime: &Runtime, work: impl Future<Output = ()>) -> Vec<Value> {
     let routes = runtime.sync_scope(|| HydraCacheActuator::discover().routes());
     work.await;
     let answer = routes.oneshot(Request::get("/health").body(Body::empty()).unwrap()).await.unwrap();
@@ -36,7 +36,7 @@ pub(crate) async fn warnings_after(runtime: &Runtime, work: impl Future<Output =
 
 /// Fails unless the first workload has the warning with this advice, and the second has none of its kind.
 #[track_caller]
-pub(crate) fn assert_cured(kind: &str, advised: &str, [before, after]: [&Cures; 2]) {
+pub fn assert_cured(kind: &str, advised: &str, [before, after]: [&Cures; 2]) {
     assert!(before.get(kind).is_some_and(|cure| cure.contains(advised)), "{before:?}");
     assert!(!after.contains_key(kind), "{after:?}");
 }

@@ -3,35 +3,39 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use hydracache::HydraCache;
 use hydracache_cluster::{HydraCluster, HydraClusterBuilder, NodeStatus};
-use hydracache_runtime::HydraCache;
 use tokio::time::{Instant, sleep};
 
 /// Longer than an election and the end of all leases, also on a busy machine.
-pub(crate) const TIMEOUT: Duration = Duration::from_secs(60);
+pub const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// A node and its cache.
-pub(crate) struct Node {
-    pub(crate) cluster: Arc<HydraCluster>,
-    pub(crate) cache: HydraCache,
+#[derive(Debug)]
+pub struct Node {
+    /// Its part of the cluster.
+    pub cluster: Arc<HydraCluster>,
+    /// The cache that it shares with the others.
+    pub cache: HydraCache,
 }
 
 /// The settings of a node on a free port.
-pub(crate) fn settings(node_id: &str, seeds: &[&Node]) -> HydraClusterBuilder {
+pub fn settings(node_id: &str, seeds: &[&Node]) -> HydraClusterBuilder {
     test_tools::open_files::raise_limit();
     let seeds = seeds.iter().map(|seed| seed.cluster.address().to_string());
     HydraCluster::builder("orders").node_id(node_id).listen("127.0.0.1:0").seeds(seeds)
 }
 
 impl Node {
-    pub(crate) async fn start(settings: HydraClusterBuilder) -> Self {
+    /// Starts a node with one cache.
+    pub async fn start(settings: HydraClusterBuilder) -> Self {
         let cluster = settings.start().await.unwrap();
         let cache = cluster.member_cache().start().await.unwrap();
         Self { cluster, cache }
     }
 
     /// Waits until the state of the node is as expected.
-    pub(crate) async fn until(&self, what: &str, is_so: impl Fn(&NodeStatus) -> bool) {
+    pub async fn until(&self, what: &str, is_so: impl Fn(&NodeStatus) -> bool) {
         let begin = Instant::now();
         while !is_so(&self.cluster.status()) {
             assert!(begin.elapsed() < TIMEOUT, "{what}: {:?}", self.cluster.status());
@@ -40,7 +44,7 @@ impl Node {
     }
 
     /// Waits until the caches of the node may answer.
-    pub(crate) async fn until_it_answers(&self) {
+    pub async fn until_it_answers(&self) {
         let begin = Instant::now();
         while !self.cluster.has_lease() {
             assert!(begin.elapsed() < TIMEOUT, "no lease: {:?}", self.cluster.status());
@@ -50,7 +54,7 @@ impl Node {
 }
 
 /// A cluster of three nodes, which all vote.
-pub(crate) async fn three() -> [Node; 3] {
+pub async fn three() -> [Node; 3] {
     let a = Node::start(settings("a", &[])).await;
     let b = Node::start(settings("b", &[&a])).await;
     let c = Node::start(settings("c", &[&a])).await;

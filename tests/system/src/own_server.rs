@@ -15,8 +15,10 @@ use test_tools::wait::until;
 const NOBODY: u32 = 65_534;
 
 /// Dropping it stops the server.
-pub(crate) struct OwnServer {
-    pub(crate) url: String,
+#[derive(Debug)]
+pub struct OwnServer {
+    /// The URL of its database `postgres`.
+    pub url: String,
     process: Child,
     _folder: TempDir,
 }
@@ -30,7 +32,7 @@ fn installed(program: PathBuf) -> Option<PathBuf> {
 }
 
 /// A program of the shared server.
-pub(crate) async fn program(name: &str) -> Option<PathBuf> {
+pub async fn program(name: &str) -> Option<PathBuf> {
     let pool = PgPool::connect(&servers::postgres()?).await.unwrap();
     let folder: String = sqlx::query_scalar("select setting from pg_config where name = 'BINDIR'")
         .fetch_one(&pool)
@@ -54,7 +56,8 @@ fn free_port() -> u16 {
 }
 
 impl OwnServer {
-    pub(crate) async fn postgres() -> Option<Self> {
+    /// A new server, from the programs of the shared one.
+    pub async fn postgres() -> Option<Self> {
         // Not in `TMPDIR`, which another user may be unable to enter.
         let (initdb, folder) = (program("initdb").await?, tempfile::tempdir_in("/tmp").unwrap());
         let settings = ["-D", "data", "-A", "trust", "-U", "postgres", "-E", "UTF8", "--no-sync"];
@@ -65,8 +68,7 @@ impl OwnServer {
     }
 
     /// A standby of this server that applies each commit after `delay`, such as `500ms`.
-    #[allow(dead_code, reason = "the tests of another package use it")]
-    pub(crate) async fn standby(&self, delay: &str) -> Option<Self> {
+    pub async fn standby(&self, delay: &str) -> Option<Self> {
         let (backup, folder) = (program("pg_basebackup").await?, tempfile::tempdir_in("/tmp").unwrap());
         let settings = ["-d", &self.url, "-D", "data", "-R", "-c", "fast", "--no-sync"];
         assert!(command(&backup, &folder).args(settings).status().unwrap().success());
@@ -78,7 +80,7 @@ impl OwnServer {
 
     /// A pooler in transaction mode in front of this server. It has one connection to it, because before
     /// version 1.21 it does not carry prepared statements to another.
-    pub(crate) async fn pgbouncer(&self) -> Option<Self> {
+    pub async fn pgbouncer(&self) -> Option<Self> {
         let path = std::env::var_os("PATH").unwrap_or_default();
         let mut in_path = std::env::split_paths(&path).map(|folder| folder.join("pgbouncer"));
         let program =
@@ -109,7 +111,8 @@ impl OwnServer {
         server
     }
 
-    pub(crate) async fn pool(&self) -> PgPool {
+    /// A new pool of connections to it.
+    pub async fn pool(&self) -> PgPool {
         PgPool::connect(&self.url).await.unwrap()
     }
 }

@@ -1,16 +1,11 @@
 //! The advice of `docs/reference/drivers.md`: a change feed on a renamed sqlx 0.9, alongside sqlx 0.8.
 
-#[path = "../../../hydracache-db/tests/feeds/pg_change_feed/certificate.rs"]
-mod certificate;
-#[allow(dead_code, reason = "this program needs only a server")]
-#[path = "../../../hydracache-db/tests/feeds/pg_change_feed/own_server.rs"]
-mod own_server;
-
 use hydracache::prelude::*;
-use test_tools::wait::until;
 use hydracache_db::{outbox, postgres};
-use own_server::OwnServer;
 use sqlx::{Connection as _, Executor as _, PgConnection};
+use test_fixtures::certificate;
+use test_fixtures::own_server::OwnServer;
+use test_tools::wait::until;
 
 #[cached(skip(conn), tags = ["pet:{id}"])]
 async fn name(conn: &mut PgConnection, id: i32) -> sqlx::Result<String> {

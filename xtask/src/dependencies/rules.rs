@@ -18,7 +18,19 @@ const MEMOIZE: &str = "hydracache-runtime/memoize";
 const MEMOIZE_MACROS: &str = "hydracache-macros/memoize";
 
 /// The tests of each crate may use it.
-const TEST_TOOLS: &str = "ui-tests/tools";
+const TEST_TOOLS: &str = "tests/tools";
+
+const TEST_FUNCTION: &str = "tests/function";
+
+const SYSTEM_TESTS: &str = "tests/system";
+
+/// The crates whose tests may use other fixtures than the tools. Those of plain `cargo test` must stay light.
+const USERS_OF_FIXTURES: &[(&str, &str)] = &[
+    ("hydracache-runtime", TEST_FUNCTION),
+    ("hydracache-cluster", TEST_FUNCTION),
+    ("hydracache-db", SYSTEM_TESTS),
+    ("examples", SYSTEM_TESTS),
+];
 
 const USER_OF_THE_FACADE: &[&str] = &["hydracache"];
 
@@ -54,6 +66,12 @@ const TABLE: &[Row] = &[
     Row { folder: "ui-tests/edition-2021", ours: USER_OF_THE_FACADE, optional: &[] },
     Row { folder: "ui-tests/platforms", ours: USER_OF_THE_FACADE, optional: &[] },
     Row { folder: TEST_TOOLS, ours: &[], optional: &[] },
+    Row { folder: TEST_FUNCTION, ours: &["hydracache-runtime", TEST_TOOLS], optional: &[] },
+    Row {
+        folder: SYSTEM_TESTS,
+        ours: &["hydracache-db", "hydracache-runtime", TEST_TOOLS],
+        optional: &["hydracache", "hydracache-cluster"],
+    },
     Row { folder: "examples", ours: USER_OF_DATABASES, optional: &["hydracache-cluster"] },
     Row { folder: "benches", ours: USER_OF_ALL, optional: &[] },
     Row { folder: "xtask", ours: USER_OF_THE_FACADE, optional: &[] },
@@ -122,8 +140,10 @@ fn internal(member: &Member, found: &mut Vec<Violation>) {
     };
     for dependency in &member.dependencies {
         let Some(folder) = dependency.folder.as_deref() else { continue };
+        let is_fixture =
+            folder == TEST_TOOLS || USERS_OF_FIXTURES.contains(&(member.folder.as_str(), folder));
         // A crate depends on itself to enable a feature for its tests.
-        if (folder == TEST_TOOLS || folder == member.folder) && dependency.kind == Kind::Development {
+        if (is_fixture || folder == member.folder) && dependency.kind == Kind::Development {
             continue;
         }
         if row.optional.contains(&folder) {

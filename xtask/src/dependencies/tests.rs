@@ -90,6 +90,14 @@ fn development_dependencies_count() {
 }
 
 #[test]
+fn only_the_tests_of_some_crates_may_use_the_heavy_fixtures() {
+    let fixtures = || ours("tests/system");
+    assert_eq!(broken(member("hydracache-db", vec![development(fixtures())])), [""; 0]);
+    assert_eq!(broken(member("hydracache-db", vec![fixtures()])), ["hydracache-db -> tests/system"]);
+    assert_eq!(broken(member("hydracache", vec![development(fixtures())])), ["hydracache -> tests/system"]);
+}
+
+#[test]
 fn redis_is_optional_in_the_facade_and_brings_no_raft() {
     let clients = "hydracache-cluster/clients";
     let facade = member("hydracache", vec![ours(clients), optional(ours("hydracache-cluster"))]);

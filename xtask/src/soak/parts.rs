@@ -88,7 +88,7 @@ const CLUSTER: &[Job] = &[
         "hydracache_cluster",
         &["the_list_stays_short_for_half_an_hour"],
     ),
-    Job::tests("nested reads of three nodes", "owner_loads", &["nested::in_cluster::"])
+    Job::tests("nested reads of three nodes", "several_processes", &["nested::in_cluster::"])
         .count("HYDRACACHE_NESTED_CLUSTER_READS", 100_000),
 ];
 
@@ -108,7 +108,7 @@ const TIERS: &[Job] = &[
         .count("HYDRACACHE_FAILOVERS", 40),
     Job::tests("reads of a write in another process", "redis", &["own_writes::after_catching_up"])
         .count("HYDRACACHE_CATCH_UP_WRITES", 10_000),
-    Job::tests("nested reads of two processes on Redis", "owner_loads", &["nested::on_redis::"])
+    Job::tests("nested reads of two processes on Redis", "several_processes", &["nested::on_redis::"])
         .count("HYDRACACHE_NESTED_TIER_READS", 100_000),
     Job::tests("calls of eight processes on one folder", "disk", &["race::no_call_is_stale"])
         .count("HYDRACACHE_DISK_CALLS", 50_000),
@@ -126,7 +126,7 @@ const DATABASES: &[Job] = &[
     Job::tests("writers that are killed after a commit", "feeds", &["killed::"])
         .count("HYDRACACHE_OUTBOX_KILLS", 50),
     Job::tests("cut connections of the change feed", "feeds", &["cut"]).count("HYDRACACHE_FEED_CUTS", 20),
-    Job::tests("writes that are read from a standby that lags", "owner_loads", &["replicas::"])
+    Job::tests("writes that are read from a standby that lags", "several_processes", &["replicas::"])
         .count("HYDRACACHE_REPLICA_ROUNDS", 1_000),
 ];
 
@@ -153,7 +153,7 @@ const SPEED: &[Job] = &[
     timed("calls while Redis or a loader fails", "redis", &["failures::", "topology::", "a_killed_loader"]),
     timed("the exit of a job that is still connecting", "redis", &["short_jobs::"]),
     timed("the stop of a node that is still joining", "network", &["a_node_that_stops_while_it_joins"]),
-    timed("the report of a lost voter", "owner_loads", &["the_others_name_a_voter"]),
+    timed("the report of a lost voter", "several_processes", &["the_others_name_a_voter"]),
     timed("hits while pods roll and scale", "kubernetes", &["_rolls", "_scales"]),
     timed("a relay with many rows", "feeds", &["many_rows_in_a_short_time"]),
     timed("a feed during a long transaction", "feeds", &["reads_each_row_once_during"]),

@@ -1,9 +1,9 @@
 //! The page and Swagger UI in a browser.
 
 use serde_json::json;
+use test_fixtures::browser::Browser;
 
 use super::{assert_contains, sandbox};
-use crate::browser::Browser;
 
 async fn visit(arguments: &[&str], test: impl AsyncFnOnce(&Browser)) {
     // The sandbox is killed at the end, and cannot remove its files.

@@ -8,9 +8,9 @@ use hydracache_db::{DbCache, DbErrorKind, outbox, postgres};
 use hydracache_runtime::HydraCache;
 use sqlx::PgPool;
 use sqlx::postgres::{PgListener, PgPoolOptions};
+use test_fixtures::own_server::OwnServer;
 use test_tools::wait::until;
 
-use crate::pg_change_feed::own_server::OwnServer;
 use crate::pg_change_feed::{Service, User, run, servers};
 
 #[tokio::test]

@@ -11,7 +11,6 @@ mod installation;
 mod lost_login;
 mod missed_functions;
 mod other_programs;
-mod own_server;
 mod poolers;
 mod release_0_1_18;
 mod restore;

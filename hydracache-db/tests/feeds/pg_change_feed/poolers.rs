@@ -4,9 +4,9 @@ use std::time::Duration;
 
 use hydracache_db::DbErrorKind;
 use sqlx::PgPool;
+use test_fixtures::own_server::OwnServer;
 use test_tools::proxy::Proxy;
 
-use crate::pg_change_feed::own_server::OwnServer;
 use crate::pg_change_feed::{Service, User, run, servers, until};
 
 /// Checks that a feed says why it polls, and that it does.

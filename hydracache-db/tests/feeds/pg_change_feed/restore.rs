@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use hydracache_db::outbox;
 use sqlx::{AssertSqlSafe, Connection, PgConnection};
+use test_fixtures::own_server::{OwnServer, program};
 
-use crate::pg_change_feed::own_server::{OwnServer, program};
 use crate::pg_change_feed::{Service, run};
 
 #[tokio::test]

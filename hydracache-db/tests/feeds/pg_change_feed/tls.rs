@@ -1,14 +1,12 @@
 //! The features of this crate leave a program its encrypted connections.
 #![cfg(feature = "diesel-postgres")]
 
-#[path = "certificate.rs"]
-mod certificate;
-
 use diesel::dsl::sql;
 use diesel::prelude::*;
 use diesel::sql_types::Bool;
+use test_fixtures::certificate;
+use test_fixtures::own_server::OwnServer;
 
-use crate::pg_change_feed::own_server::OwnServer;
 use crate::pg_change_feed::until;
 
 fn is_encrypted(url: &str) -> ConnectionResult<bool> {

@@ -1,7 +1,6 @@
-//! A browser with the page of the example service `airports`, or of the sandbox.
+//! A browser with the page of the actuator, or of the sandbox.
 
 use std::io::{BufRead, BufReader};
-use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
@@ -27,13 +26,15 @@ const HOLD_MESSAGES: &str = "
 
 const MESSAGE: &str = "document.getElementById('said').textContent";
 
-pub(crate) struct Browser {
+/// A session of ChromeDriver.
+#[derive(Debug)]
+pub struct Browser {
     driver: WebDriver,
     /// The address of the page.
-    pub(crate) page: String,
+    pub page: String,
 }
 
-/// The running example. Dropping it kills the process.
+/// The running service. Dropping it kills the process.
 struct Service(Child);
 
 impl Drop for Service {
@@ -42,13 +43,6 @@ impl Drop for Service {
         let _ = self.0.kill();
         let _ = self.0.wait();
     }
-}
-
-/// The service with traffic, on a free port.
-pub(crate) fn airports() -> Command {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_airports"));
-    command.args(["--traffic", "--port", "0"]);
-    command
 }
 
 /// Starts a service. Returns it with the address of the page.
@@ -64,28 +58,14 @@ fn start(mut command: Command) -> (Service, String) {
 }
 
 impl Browser {
-    /// Runs a test with the page, unless there is no browser. `cargo xtask test` always has one.
-    pub(crate) async fn test(test: impl AsyncFnOnce(&Self)) {
-        Self::test_with(&[], test).await;
-    }
-
-    /// The same with environment variables for the service.
-    pub(crate) async fn test_with(variables: &[(&str, &str)], test: impl AsyncFnOnce(&Self)) {
-        let mut service = airports();
-        service.envs(variables.iter().copied());
-        Self::test_of(service, test).await;
-    }
-
-    /// The same with any service that prints the address of its page.
-    pub(crate) async fn test_of(service: Command, test: impl AsyncFnOnce(&Self)) {
+    /// Runs a test with a service that prints the address of its page, unless there is no browser.
+    /// `cargo xtask test` always has one.
+    pub async fn test_of(service: Command, test: impl AsyncFnOnce(&Self)) {
         Self::test_at(async || start(service), async |browser, _| test(browser).await).await;
     }
 
     /// The same with whatever `start` returns beside the address of a page.
-    pub(crate) async fn test_at<S>(
-        start: impl AsyncFnOnce() -> (S, String),
-        test: impl AsyncFnOnce(&Self, &S),
-    ) {
+    pub async fn test_at<S>(start: impl AsyncFnOnce() -> (S, String), test: impl AsyncFnOnce(&Self, &S)) {
         let Some(driver) = test_tools::servers::server("HYDRACACHE_TEST_WEBDRIVER") else { return };
         let (service, page) = start().await;
         let mut wanted = DesiredCapabilities::chrome();
@@ -105,35 +85,36 @@ impl Browser {
     }
 
     /// Sets the size of the screen in pixels.
-    pub(crate) async fn resize(&self, width: u32, height: u32) {
+    pub async fn resize(&self, width: u32, height: u32) {
         // A window cannot be as narrow as a telephone.
         let screen = json!({"width": width, "height": height, "deviceScaleFactor": 1, "mobile": false});
         self.driver.cdp().send_raw("Emulation.setDeviceMetricsOverride", screen).await.unwrap();
     }
 
     /// Opens the page at this address, and waits until it has its data.
-    pub(crate) async fn visit(&self, page: &str) {
+    pub async fn visit(&self, page: &str) {
         self.driver.goto(page).await.unwrap();
         self.until(LOADED).await;
     }
 
-    pub(crate) async fn reload(&self) {
+    /// Loads the page again, and waits until it has its data.
+    pub async fn reload(&self) {
         self.driver.refresh().await.unwrap();
         self.until(LOADED).await;
     }
 
     /// The result of a script with `return`.
-    pub(crate) async fn run(&self, script: &str) -> Value {
+    pub async fn run(&self, script: &str) -> Value {
         self.driver.execute(script, Vec::new()).await.unwrap().json().clone()
     }
 
     /// The value of an expression.
-    pub(crate) async fn value(&self, expression: &str) -> Value {
+    pub async fn value(&self, expression: &str) -> Value {
         self.run(&format!("return {expression}")).await
     }
 
     /// Waits until an expression is true. It may read elements that do not exist yet.
-    pub(crate) async fn until(&self, expression: &str) {
+    pub async fn until(&self, expression: &str) {
         let started = Instant::now();
         let is_true = format!("try {{ return !!({expression}) }} catch {{ return false }}");
         while self.run(&is_true).await != true {
@@ -146,23 +127,23 @@ impl Browser {
     }
 
     /// Keeps each message on the page until the next one. A busy machine could otherwise miss it.
-    pub(crate) async fn hold_messages(&self) {
+    pub async fn hold_messages(&self) {
         self.run(HOLD_MESSAGES).await;
     }
 
     /// Waits for a message with this prefix, and returns it.
-    pub(crate) async fn until_message(&self, prefix: &str) -> String {
+    pub async fn until_message(&self, prefix: &str) -> String {
         self.until(&format!("{MESSAGE} && {MESSAGE}.startsWith('{prefix}')")).await;
         self.value(MESSAGE).await.as_str().unwrap().to_owned()
     }
 
     /// Ends the timer of a held message, counted from 0. Returns the message that the page then shows.
-    pub(crate) async fn message_after_timer(&self, index: usize) -> Value {
+    pub async fn message_after_timer(&self, index: usize) -> Value {
         self.run(&format!("timers[{index}](); return {MESSAGE}")).await
     }
 
     /// Shows a view, for example `memory`, and waits until it has its data.
-    pub(crate) async fn show(&self, view: &str) {
+    pub async fn show(&self, view: &str) {
         self.run(&format!("location.hash = '#/{view}'")).await;
         self.until("document.querySelector('main h1, main h2') && !document.querySelector('main .loading')")
             .await;
@@ -170,7 +151,7 @@ impl Browser {
 
     /// Clicks on a button until an expression is true. A click is lost if the page replaces the button at
     /// that moment.
-    pub(crate) async fn click_until(&self, text: &str, expression: &str) {
+    pub async fn click_until(&self, text: &str, expression: &str) {
         let started = Instant::now();
         loop {
             self.click(text).await;
@@ -186,18 +167,18 @@ impl Browser {
     }
 
     /// Clicks on the button, link or heading with this text.
-    pub(crate) async fn click(&self, text: &str) {
+    pub async fn click(&self, text: &str) {
         let path = format!("//*[self::button or self::a][normalize-space()='{text}']");
         self.driver.query(By::XPath(path)).wait(TIMEOUT, PAUSE).first().await.unwrap().click().await.unwrap();
     }
 
     /// Types into a field.
-    pub(crate) async fn write(&self, field: &str, text: &str) {
+    pub async fn write(&self, field: &str, text: &str) {
         self.driver.find(By::Css(field)).await.unwrap().send_keys(text).await.unwrap();
     }
 
     /// More traffic makes a better picture for the README. Without the variable, no test waits here.
-    pub(crate) async fn gather_traffic_for_picture(&self) {
+    pub async fn gather_traffic_for_picture(&self) {
         if let Ok(seconds) = std::env::var("HYDRACACHE_TEST_PICTURE_AFTER") {
             tokio::time::sleep(Duration::from_secs(seconds.parse().unwrap())).await;
             self.reload().await;
@@ -205,19 +186,21 @@ impl Browser {
     }
 
     /// Keeps a picture of the page in the folder `tmp/page` of the target folder.
-    pub(crate) async fn keep_picture(&self, name: &str) {
-        let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("page");
+    pub async fn keep_picture(&self, name: &str) {
+        // Cargo gives a library no `CARGO_TARGET_TMPDIR`. Test programs are in `target/PROFILE/deps`.
+        let program = std::env::current_exe().unwrap();
+        let folder = program.ancestors().nth(3).unwrap().join("tmp/page");
         std::fs::create_dir_all(&folder).unwrap();
         self.driver.screenshot(&folder.join(format!("{name}.png"))).await.unwrap();
     }
 
     /// What a person could not read. See `checks.js`.
-    pub(crate) async fn problems(&self) -> Vec<String> {
+    pub async fn problems(&self) -> Vec<String> {
         serde_json::from_value(self.run(include_str!("checks.js")).await).unwrap()
     }
 
     /// Takes the messages that the page has written since the last call.
-    pub(crate) async fn console(&self) -> Vec<String> {
+    pub async fn console(&self) -> Vec<String> {
         self.driver.browser_log().await.unwrap().into_iter().map(|entry| entry.message).collect()
     }
 }

@@ -18,7 +18,6 @@ mod nested_and_audit;
 mod reasons;
 mod routes;
 mod samples;
-#[cfg(feature = "tower")]
 mod savings;
 mod server;
 mod warnings;

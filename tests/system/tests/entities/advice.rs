@@ -2,8 +2,7 @@
 
 use hydracache::{Runtime, cached};
 use sqlx::{SqliteConnection, SqliteExecutor, SqlitePool};
-
-use crate::cures::{Cures, assert_cured, cures};
+use test_fixtures::cures::{Cures, assert_cured, cures};
 
 #[cached(skip(db))]
 async fn on_executor(db: impl SqliteExecutor<'_>) -> i32 {

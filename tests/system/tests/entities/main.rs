@@ -3,8 +3,6 @@
 
 mod advice;
 mod any_row;
-#[path = "../../../hydracache/tests/actuator/advice/cures.rs"]
-mod cures;
 mod errors;
 mod inside;
 mod large;

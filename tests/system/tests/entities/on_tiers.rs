@@ -7,7 +7,7 @@ use std::time::Duration;
 use hydracache::DiskTier;
 use hydracache::prelude::*;
 use hydracache::testing::ManualClock;
-use hydracache_cluster::RedisTier;
+use hydracache::tier::RedisTier;
 use serde::{Deserialize, Serialize};
 use test_tools::wait::until;
 

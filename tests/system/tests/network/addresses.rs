@@ -2,9 +2,10 @@
 
 use std::net::TcpListener;
 
+use test_fixtures::nodes::{Node, settings};
+
 use crate::advice::until_file_is_free;
 use crate::log;
-use crate::nodes::{Node, settings};
 use crate::outages::free_addresses;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -5,10 +5,10 @@ use std::path::Path;
 
 use hydracache_cluster::storage::RedbLogStore;
 use hydracache_runtime::ClusterControlPlane as _;
+use test_fixtures::nodes::{Node, settings};
 
 use crate::background::{health, start};
 use crate::log;
-use crate::nodes::{Node, settings};
 use crate::outages::free_addresses;
 
 /// The file of a dropped node is free when its thread has exited.

@@ -5,8 +5,8 @@ use std::time::{Duration, Instant};
 use hydracache_cluster::HydraClusterBuilder;
 use hydracache_runtime::insight::Insight;
 use hydracache_runtime::{CacheOptions, ClusterLifecycle, ErrorKind, HydraCache, HydraCacheRegistry};
+use test_fixtures::nodes::{Node, TIMEOUT, settings};
 
-use crate::nodes::{Node, TIMEOUT, settings};
 use crate::outages::free_addresses;
 use crate::speed;
 

@@ -1,10 +1,9 @@
 //! Wrong settings, and requests that no node would send.
 
 use hydracache_cluster::{ErrorKind, HydraCluster};
+use test_fixtures::nodes::{Node, settings};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
-
-use crate::nodes::{Node, settings};
 
 const TOKEN: &str = "a secret of 24 characters";
 

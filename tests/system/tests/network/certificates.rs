@@ -5,11 +5,11 @@ use std::path::Path;
 
 use hydracache_cluster::ClusterTls;
 use rcgen::{BasicConstraints, CertificateParams, IsCa, Issuer, KeyPair};
+use test_fixtures::nodes::{Node, settings};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 
 use crate::log;
-use crate::nodes::{Node, settings};
 
 /// Writes an authority and a certificate that it has signed.
 fn certificates(folder: &Path) -> ClusterTls {

@@ -2,8 +2,7 @@
 
 use hydracache_cluster::ErrorKind;
 use hydracache_runtime::CacheOptions;
-
-use crate::nodes::{Node, TIMEOUT, settings, three};
+use test_fixtures::nodes::{Node, TIMEOUT, settings, three};
 
 /// Each node invalidates a value that all of them have.
 async fn assert_invalidations_are_final(nodes: &[Node]) {

@@ -6,8 +6,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use hydracache_runtime::{CacheOptions, HydraCache};
-
-use crate::nodes::{Node, settings, three};
+use test_fixtures::nodes::{Node, settings, three};
 
 /// The version in the cache, or else in the source.
 async fn read(cache: &HydraCache, source: &Arc<AtomicU64>) -> u64 {

@@ -10,7 +10,6 @@ mod certificates;
 mod clients;
 mod invalidations;
 mod membership;
-mod nodes;
 mod outages;
 mod slow_caches;
 mod turnover;

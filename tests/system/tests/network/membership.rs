@@ -4,8 +4,7 @@ use std::collections::BTreeSet;
 
 use hydracache_cluster::HydraCluster;
 use hydracache_runtime::{CacheOptions, ClusterControlPlane as _};
-
-use crate::nodes::{Node, settings, three};
+use test_fixtures::nodes::{Node, settings, three};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_restarted_node_continues_with_its_log() {

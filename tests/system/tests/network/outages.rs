@@ -4,10 +4,10 @@ use std::sync::Arc;
 
 use hydracache_cluster::HydraCluster;
 use hydracache_runtime::{CacheOptions, ClusterControlPlane, ErrorKind, HydraCacheConfig, Runtime};
+use test_fixtures::nodes::{Node, settings, three};
 use test_tools::ports;
 
 use crate::log;
-use crate::nodes::{Node, settings, three};
 
 /// Two addresses at which nobody listens.
 pub(crate) fn free_addresses() -> [String; 2] {

@@ -4,9 +4,8 @@ use std::time::Duration;
 
 use hydracache_cluster::HydraClusterBuilder;
 use hydracache_runtime::ClusterControlPlane as _;
+use test_fixtures::nodes::{Node, settings, three};
 use tokio::time::timeout;
-
-use crate::nodes::{Node, settings, three};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_slow_leader_confirms_nothing_but_goes_on_leading() {
@@ -44,7 +43,6 @@ async fn an_invalidation_waits_until_a_slow_follower_has_no_lease() {
     }
 }
 
-#[cfg(feature = "planted-bugs")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_follower_that_reports_early_is_detected() {
     let leader = Node::start(settings("a", &[])).await;

@@ -9,9 +9,9 @@ use futures_util::future::join_all;
 use hydracache_cluster::Error;
 use hydracache_cluster::raft::{LogWrite, MemberId, SavedLog};
 use hydracache_cluster::storage::{InMemoryLogStore, LogStore};
+use test_fixtures::nodes::{Node, TIMEOUT, settings, three};
 
 use crate::background::health;
-use crate::nodes::{Node, TIMEOUT, settings, three};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_node_that_keeps_crashing_is_reported_and_does_not_stop_the_others() {

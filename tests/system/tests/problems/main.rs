@@ -8,20 +8,8 @@
 #![allow(clippy::unwrap_used, reason = "a test may unwrap")]
 #![allow(clippy::unused_async, reason = "all scenarios have one signature")]
 
-// `nodes.rs` names the crate with the types, which `hydracache` re-exports.
-extern crate hydracache as hydracache_runtime;
-
-#[allow(dead_code, reason = "these tests use some of the items")]
-#[path = "../page/browser.rs"]
-mod browser;
 mod calls;
-#[allow(dead_code, reason = "these tests use some of the items")]
-#[path = "../../../hydracache/tests/actuator/advice/cures.rs"]
-mod cures;
 mod databases;
-#[allow(dead_code, reason = "these tests use some of the items")]
-#[path = "../../../hydracache-cluster/tests/network/nodes.rs"]
-mod nodes;
 mod outage;
 mod process;
 mod rows;
@@ -34,8 +22,8 @@ mod writes;
 use axum::routing::get;
 use hydracache::actuator::HydraCacheActuator;
 use serde_json::{Value, json};
+use test_fixtures::browser::Browser;
 
-use self::browser::Browser;
 use self::process::{Seen, built, local};
 use self::table::{Harm, ROWS, Row};
 
@@ -129,19 +117,19 @@ async fn each_problem_reaches_each_place_and_is_cured() {
 #[test]
 fn each_kind_is_in_the_table_and_in_the_manual() {
     let (_, kinds) =
-        include_str!("../../../hydracache-runtime/src/problem/kinds.rs").split_once("\nkinds! {").unwrap();
+        include_str!("../../../../hydracache-runtime/src/problem/kinds.rs").split_once("\nkinds! {").unwrap();
     let kinds: Vec<_> = kinds.lines().filter_map(|line| line.trim().split_once(" => \"")).collect();
     assert!(ROWS.iter().all(|row| kinds.iter().any(|(kind, _)| *kind == row.kind)));
     for (kind, rest) in kinds {
         let name = format!("`{}`", rest.split('"').next().unwrap());
-        // That one needs two programs: see `ui-tests/compatibility/tests/second_tier/advice.rs`.
+        // That one needs two programs: see `../second_tier/advice.rs`.
         assert!(
             kind == "TwoBodies" || ROWS.iter().any(|row| row.kind == kind),
             "{kind} needs a row in `table.rs`"
         );
         let pages = [
-            include_str!("../../../docs/reference/problems.md"),
-            include_str!("../../../docs/reference/loading.md"),
+            include_str!("../../../../docs/reference/problems.md"),
+            include_str!("../../../../docs/reference/loading.md"),
         ];
         assert!(pages.iter().any(|page| page.contains(&name)), "the manual lacks {name}");
     }

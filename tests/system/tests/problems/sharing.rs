@@ -9,10 +9,10 @@ use hydracache::{ClusterControlPlane as _, DiskTier, LocalBuilder};
 use hydracache_cluster::RedisTier;
 use hydracache_db::outbox::{OutboxFollower, OutboxRelay};
 use serde::{Deserialize, Serialize};
+use test_fixtures::nodes::{Node, settings};
 use tower::ServiceExt as _;
 
 use crate::databases::pool;
-use crate::nodes::{Node, settings};
 use crate::process::{SECOND, builder, built, installed, local};
 
 pub(crate) fn on_tier(tier: impl hydracache::tier::Tier) -> LocalBuilder {

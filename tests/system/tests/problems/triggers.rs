@@ -5,8 +5,8 @@ use hydracache_db::outbox::{self, FollowerHandle};
 use hydracache_db::postgres::{Triggers, change_feed, table_triggers, triggers};
 use sqlx::postgres::PgConnectOptions;
 use sqlx::{AssertSqlSafe, Connection as _, Executor as _, PgConnection, PgPool};
+use test_fixtures::cures::{Cures, assert_cured, cures_after};
 
-use crate::cures::{Cures, assert_cured, cures_after};
 use crate::databases::postgres;
 use crate::process::{builder, built, local};
 

@@ -5,8 +5,8 @@
 use std::fs::File;
 use std::thread;
 
+use hydracache::tier::RedisTier;
 use hydracache::{CacheOptions, DiskTier, HydraCache, Runtime, cached};
-use hydracache_cluster::RedisTier;
 
 use crate::places::{TOKIO, redis};
 use crate::support::{HUNG, wait_for_wake_up};

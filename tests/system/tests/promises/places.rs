@@ -14,9 +14,9 @@ use hydracache::cluster::{
     InMemoryCluster, PeerCall, PeerFunctions, PeerValue,
 };
 use hydracache::testing::{InMemoryTier, ManualClock};
+use hydracache::tier::RedisTier;
 use hydracache::tier::{Marker, NearCopies, Tier, TierRead};
 use hydracache::{CacheResult, HydraCache, LocalBuilder, Runtime};
-use hydracache_cluster::RedisTier;
 use tempfile::TempDir;
 pub(crate) use test_tools::servers::redis;
 

@@ -2,8 +2,8 @@
 
 use hydracache::cached;
 use serde::{Deserialize, Serialize};
+use test_fixtures::cures::{Cures, assert_cured, cures};
 
-use crate::cures::{Cures, assert_cured, cures};
 use crate::releases::{run, tasks};
 use crate::support::{Shared, on, on_both};
 

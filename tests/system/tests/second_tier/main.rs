@@ -5,8 +5,6 @@
 
 mod advice;
 mod ages;
-#[path = "../../../../hydracache/tests/actuator/advice/cures.rs"]
-mod cures;
 mod dependencies;
 mod entities;
 mod named_caches;

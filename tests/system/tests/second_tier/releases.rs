@@ -25,8 +25,8 @@ fn with_callers(functions: &[&str]) -> String {
     functions.iter().map(|name| format!("caller_of_{name} {name}")).collect::<Vec<_>>().join(" ")
 }
 
-/// The sources of: a caller of a new version, a caller of a new body, a new body, one with a stated version, one with
-/// another format, a function with a lower `ttl`, and its caller.
+/// The sources of: a caller of a new version, a caller of a new body, a new body, one with a stated version,
+/// one with another format, a function with a lower `ttl`, and its caller.
 pub(crate) fn run(shared: &Shared, release: u8, source: u64) -> String {
     run_with(shared, release, source, None)
 }

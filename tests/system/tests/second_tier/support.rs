@@ -11,7 +11,6 @@ use hydracache::testing::ManualClock;
 use hydracache::tier::{Marker, NearCopies, Tier, TierRead};
 use hydracache::{CacheResult, DiskTier, HydraCache, LocalBuilder, Runtime, RuntimeBuilder};
 use hydracache_cluster::RedisTier;
-use hydracache_compatibility::unique_name;
 use tempfile::TempDir;
 pub(crate) use test_tools::wait::eventually as until;
 
@@ -48,11 +47,16 @@ pub(crate) struct Control {
     pub(crate) invalidations: tokio::sync::RwLock<()>,
 }
 
+/// A prefix that no other test has.
+fn unique_prefix() -> String {
+    format!("test{:x}", u128::from_le_bytes(*Marker::random().as_bytes()))
+}
+
 /// Runs a test with each tier.
 pub(crate) fn on_both(test: impl AsyncFn(Shared)) {
     let folder = tempfile::tempdir().unwrap();
     let on_disk = (vec![folder.path().to_str().unwrap().to_owned()], Some(folder));
-    let on_redis = test_tools::servers::redis().map(|url| (vec![url, unique_name()], None));
+    let on_redis = test_tools::servers::redis().map(|url| (vec![url, unique_prefix()], None));
     for (place, folder) in [on_disk].into_iter().chain(on_redis) {
         println!("in {place:?}");
         let source = Arc::new(Source { version: 1.into(), ..Source::default() });

@@ -37,7 +37,8 @@ fn other_processes_get_the_written_value_without_a_load() {
     });
 }
 
-/// A write stores 2 in the source, and another one stores 3 before the first returns. Returns what a reader gets.
+/// A write stores 2 in the source, and another one stores 3 before the first returns. Returns what a reader
+/// gets.
 async fn overlap(shared: &Shared, in_same_process: bool, second: impl Future<Output = ()>) -> u64 {
     let first = shared.process();
     let other = if in_same_process { first.clone() } else { shared.process() };

@@ -2,10 +2,10 @@
 
 use hydracache::{KeySegment, cached};
 use serde::{Deserialize, Serialize};
+use test_fixtures::cures::{Cures, assert_cured, cures};
+use test_fixtures::nodes::three;
 
-use crate::cures::{Cures, assert_cured, cures};
 use crate::kinds_of_values::serving;
-use crate::nodes::three;
 
 #[derive(Clone, PartialEq, Serialize, Deserialize, KeySegment)]
 struct Lossy(u8, #[serde(skip)] bool);

@@ -4,9 +4,8 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use hydracache::{ClusterControlPlane as _, HydraCache, Runtime, cached};
+use test_fixtures::nodes::{Node, three};
 use tokio::sync::Mutex;
-
-use crate::nodes::{Node, three};
 
 /// What the function reads.
 static SOURCE: AtomicU64 = AtomicU64::new(0);

@@ -2,9 +2,8 @@
 
 use hydracache::{HydraCacheRegistry, telemetry};
 use metrics_util::debugging::{DebugValue, DebuggingRecorder};
+use test_fixtures::behind_proxy;
 use test_tools::wait::until;
-
-use crate::behind_proxy;
 
 /// Whether the next export sets the gauge to 1. `None` if it leaves the gauge as it is.
 fn next_gauge(export: &telemetry::Export) -> Option<bool> {

@@ -7,11 +7,12 @@ use axum::http::Request;
 use futures_util::future::join_all;
 use hydracache::actuator::HydraCacheActuator;
 use hydracache::{CacheOptions, HydraCacheRegistry, Runtime, cached};
+use test_fixtures::behind_proxy;
+use test_fixtures::nodes::{Node, TIMEOUT, settings, three};
 use tower::ServiceExt as _;
 
 use crate::kinds_of_values::serving;
-use crate::nodes::{Node, TIMEOUT, settings, three};
-use crate::{behind_proxy, log};
+use crate::log;
 
 /// The source of the node `c` hangs for the ids from 100 on.
 #[cached(name = "incidents.row", loader)]

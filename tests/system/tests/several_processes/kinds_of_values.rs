@@ -12,10 +12,10 @@ use rust_decimal::Decimal;
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 use serde_json::{Value, json};
+use test_fixtures::nodes::{Node, three};
 use test_tools::wait::until;
 
 use crate::cluster::runtimes;
-use crate::nodes::{Node, three};
 
 macro_rules! types {
     ($($item:item)*) => {$(#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)] $item)*};
@@ -139,7 +139,6 @@ fn with_max_bytes() {
     each_is_loaded_once(1, &[runtime(HydraCache::local().max_bytes(64 << 20).build())], |_| {});
 }
 
-#[cfg(feature = "redis")]
 #[test]
 fn through_redis() {
     let Some(url) = test_tools::servers::redis() else { return };

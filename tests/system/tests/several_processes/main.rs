@@ -1,25 +1,17 @@
-//! Annotated functions that the owner of a key runs for others: within a `HydraCluster`, and over plain HTTP.
+//! Annotated functions in processes that share a cluster, a Redis or a change feed. That includes the
+//! functions that the owner of a key runs for others: within a `HydraCluster`, and over plain HTTP.
 
 #![allow(clippy::unwrap_used, reason = "a test may unwrap")]
 
-// The file below names the crate with the types, which `hydracache` re-exports.
-extern crate hydracache as hydracache_runtime;
-
 mod advice;
-#[path = "../cluster/behind_proxy.rs"]
-mod behind_proxy;
 mod blocking;
 mod cluster;
-#[path = "../../../hydracache/tests/actuator/advice/cures.rs"]
-mod cures;
 mod fleet;
 mod frozen;
+mod gauges;
 mod incidents;
 mod kinds_of_values;
 mod nested;
-#[allow(dead_code, reason = "these tests use some of the items")]
-#[path = "../../../hydracache-cluster/tests/network/nodes.rs"]
-mod nodes;
 mod replicas;
 
 use std::sync::Arc;
@@ -28,7 +20,7 @@ use hydracache::{ClusterCandidate, ClusterGeneration, HydraCache, InMemoryCluste
 use hydracache_cluster::http::{
     AxumPeerFetchService, OwnerLoadDescriptor, OwnerLoadRegistry, PeerFetchReadThrough,
 };
-use test_tools::{log, ports, random, speed};
+use test_tools::{log, random, speed};
 
 #[cached(name = "http.square", loader)]
 async fn square(number: u32) -> u64 {

@@ -3,11 +3,7 @@
 //! A round is a write of one row, a read just after its invalidation, and a read after the lag. The rounds
 //! run in waves. With Redis, each wave is written by a process that is killed when its invalidation has
 //! returned.
-#![cfg(all(unix, feature = "postgres", feature = "redis"))]
-
-#[allow(dead_code, reason = "these tests use some of the items")]
-#[path = "../../../hydracache-db/tests/feeds/pg_change_feed/own_server.rs"]
-mod own_server;
+#![cfg(all(unix, feature = "postgres"))]
 
 use std::io::{BufRead as _, BufReader, Write as _};
 use std::ops::{Range, RangeInclusive};
@@ -19,12 +15,11 @@ use std::time::{Duration, Instant};
 use hydracache::{HydraCache, Marker, Runtime, cached, choose_source};
 use hydracache_cluster::{RedisBus, RedisTier};
 use sqlx::PgPool;
+use test_fixtures::nodes::three;
+use test_fixtures::own_server::OwnServer;
 use test_tools::servers;
 use test_tools::wait::until;
 use tokio::task::{JoinSet, block_in_place};
-
-use self::own_server::OwnServer;
-use crate::nodes::three;
 
 const LAG: Duration = Duration::from_secs(1);
 const TIMEOUT: Duration = Duration::from_mins(1);

@@ -1,9 +1,9 @@
 //! The advice on frequent invalidations follows from the entries that each write ends.
 
 use hydracache::HydraCacheEntity;
+use test_fixtures::cures::warnings_after;
 
 use super::*;
-use crate::advice::cures::warnings_after;
 
 #[cached(tags = ["ware:{id}"])]
 fn stock(id: u64) -> u64 {

@@ -1,6 +1,5 @@
 //! Follows the advice of the page: a workload gets a warning, and the same with its cure gets none.
 
-mod cures;
 mod invalidations;
 mod second_tier;
 mod unchanged_reloads;
@@ -14,8 +13,7 @@ use hydracache::settings::HydraCacheConfig;
 use hydracache::testing::{InMemoryTier, ManualClock};
 use hydracache::{HydraCache, LocalBuilder, Runtime, cached, invalidates};
 use serde::{Deserialize, Serialize};
-
-use self::cures::{Cures, assert_cured, cures_after};
+use test_fixtures::cures::{Cures, assert_cured, cures_after};
 
 const SECOND: Duration = Duration::from_secs(1);
 

@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use hydracache::testing::{InMemoryTier, ManualClock};
 use hydracache::{Runtime, cached};
+use test_fixtures::cures::{assert_cured, cures};
 
-use super::cures::{assert_cured, cures};
 use super::{SECOND, advice, local, with_tier};
 
 macro_rules! constant {

@@ -4,13 +4,13 @@ use std::collections::HashMap;
 
 use hydracache::prelude::*;
 use hydracache_cluster::RedisBus;
+use test_fixtures::nodes::three;
 use test_tools::servers::redis;
 use tokio::runtime::Builder;
 use tokio::task::{LocalSet, spawn_blocking, spawn_local};
 
 use super::{TIMEOUT, on_redis, unique};
 use crate::cluster::runtimes;
-use crate::nodes::three;
 
 /// More than the budget of a task allows.
 const CALLS: u32 = 150;

@@ -1,9 +1,7 @@
 //! Blocking code with a real Redis and in a cluster.
-#![cfg(feature = "actix")]
 
 mod executors;
 mod exit;
-mod service;
 
 use std::time::Duration;
 
@@ -13,7 +11,7 @@ use hydracache_cluster::RedisTier;
 /// A timeout that only a broken server reaches.
 const TIMEOUT: Duration = Duration::from_secs(30);
 
-/// A name for a database or a prefix.
+/// A prefix that no other test has.
 fn unique() -> String {
     format!("test{:x}", u128::from_le_bytes(*Marker::random().as_bytes()))
 }

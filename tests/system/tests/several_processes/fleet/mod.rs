@@ -1,5 +1,5 @@
 //! Four replicas that learn of writes by other programs: each way to read the outbox with each way to share.
-#![cfg(all(feature = "postgres", feature = "redis"))]
+#![cfg(feature = "postgres")]
 
 mod with_tier;
 
@@ -12,11 +12,10 @@ use hydracache_cluster::{RedisBus, RedisTier};
 use hydracache_db::outbox::{self, FollowerHandle, OutboxBus, OutboxFollower, OutboxRelay};
 use hydracache_db::postgres;
 use sqlx::{AssertSqlSafe, PgPool};
+use test_fixtures::cures::{assert_cured, cures};
+use test_fixtures::nodes::{Node, three};
 use test_tools::servers;
 use test_tools::wait::until;
-
-use crate::cures::{assert_cured, cures};
-use crate::nodes::{Node, three};
 
 const KEYS: i32 = 100;
 

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use hydracache::{Audit, ClusterControlPlane as _, HydraCache, Runtime, Source};
+use test_fixtures::nodes::three;
 use tokio::task::JoinSet;
 
 use super::audit::finding;
@@ -10,7 +11,6 @@ use super::lists;
 use super::pages::even_row;
 use super::race::Race;
 use crate::cluster::{owned_by_b, runtimes};
-use crate::nodes::three;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 3)]
 async fn no_page_is_stale() {

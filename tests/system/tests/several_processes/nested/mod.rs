@@ -7,7 +7,6 @@ mod audit;
 mod counter;
 mod in_cluster;
 mod lists;
-#[cfg(feature = "redis")]
 mod on_redis;
 mod pages;
 mod race;
