@@ -149,6 +149,8 @@ fn it_is_final_if_a_full_former_primary_has_nothing_to_delete() {
         let writer = Process::patient(RedisTier::connect(any_of(&[&former, &next])), &Arc::default());
         run(async {
             writer.cache.invalidate_tag("other").await.unwrap();
+            // So would the expiry of the trial write of the new connection.
+            former.until(&["INFO", "stats"], "expired_keys:1");
             former.set("maxmemory", "1");
             until_replicated(&former, &next).await;
             promote(&next);
