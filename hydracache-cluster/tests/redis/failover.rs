@@ -146,12 +146,10 @@ fn it_is_final_if_a_full_former_primary_has_nothing_to_delete() {
         // A ping of the replica would advance the offset.
         former.set("repl-ping-replica-period", "3600");
         let next = former.replica();
+        former.set("maxmemory", "1");
         let writer = Process::patient(RedisTier::connect(any_of(&[&former, &next])), &Arc::default());
         run(async {
             writer.cache.invalidate_tag("other").await.unwrap();
-            // So would the expiry of the trial write of the new connection.
-            former.until(&["INFO", "stats"], "expired_keys:1");
-            former.set("maxmemory", "1");
             until_replicated(&former, &next).await;
             promote(&next);
             let reader = write_behind_a_new_process(&writer, next.tier()).await;
