@@ -268,7 +268,7 @@ fn the_timeout_of_a_tier_can_be_set() {
     let timeout = |value| json!({"caches": {"default": {"tier_timeout": value}}});
     let runtime = configured(timeout("3ms")).cache(cache).build().unwrap();
     tier.freeze();
-    runtime.sync_scope(|| plain(1));
+    runtime.default_cache().invalidate_tag("any").wait_blocking().unwrap_err();
     let error = runtime.default_cache().tier_status().unwrap().last_error.unwrap();
     tier.resume();
     assert!(error.contains("within 3ms"), "{error}");

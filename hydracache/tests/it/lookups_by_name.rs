@@ -42,7 +42,7 @@ fn in_bulk(names: &[String]) -> HashMap<String, Pilot> {
 
 #[test]
 fn any_row_ends_a_name_that_was_not_found() {
-    for name in ["ada", "", "-", "+4930", "7up", "%-", "{name}"] {
+    for name in ["ada", "", "-", "+4930", "7up", "{name}", "a:b", "%-"] {
         for (tag, is_ended) in [("pilot:7", true), ("pilots", true), ("plane:7", false)] {
             assert_eq!(ends(tag, || required(name)), is_ended, "{name}, {tag}");
             assert_eq!(ends(tag, || optional(name)), is_ended, "{name}, {tag}");
