@@ -24,12 +24,13 @@ fn wrong_feed(viewer: u64) -> Vec<Recipe> {
 }
 
 #[cached(tags = ["recipes", "follows:{viewer}", "recipe:*"])]
-fn first_fix(viewer: u64) -> Vec<Recipe> {
+fn with_wildcard(viewer: u64) -> Vec<Recipe> {
     vec![Recipe(1)]
 }
 
+/// A join table may choose its rows.
 #[cached(tags = ["follows:{viewer}"])]
-fn second_fix(viewer: u64) -> Vec<Recipe> {
+fn without_collection(viewer: u64) -> Vec<Recipe> {
     vec![Recipe(1)]
 }
 
@@ -90,19 +91,122 @@ fn spices(viewer: u64) -> Vec<Spice> {
     vec![Spice(1)]
 }
 
+#[derive(Clone, HydraCacheEntity)]
+#[hydracache(entity = "step", collection = "steps")]
+struct Step(#[hydracache(id)] u64);
+
+#[invalidates(tags = ["step:{id}"])]
+fn edit_step(id: u64) {}
+
+/// The writes of a recipe invalidate it, but those of a new step do not.
+#[cached(tags = ["steps", "recipe:{recipe}"])]
+fn wrong_steps(recipe: u64) -> Vec<Step> {
+    vec![Step(1)]
+}
+
+#[cached(tags = ["steps", "recipe:{recipe}", "steps_of:{recipe}"])]
+fn steps(recipe: u64) -> Vec<Step> {
+    vec![Step(1)]
+}
+
+#[invalidates(tags = ["step:{id}", "steps_of:{recipe}"])]
+fn add_step(id: u64, recipe: u64) {}
+
+#[derive(Clone, HydraCacheEntity)]
+#[hydracache(entity = "tip", collection = "tips")]
+struct Tip(#[hydracache(id)] u64);
+
+/// It forgets the tag of the list.
+#[invalidates(tags = ["tip:{id}"])]
+fn add_tip(id: u64) {}
+
+#[cached(tags = ["tips", "tips_of:{recipe}"])]
+fn wrong_tips(recipe: u64) -> Vec<Tip> {
+    vec![Tip(1)]
+}
+
+/// Its lists lack the collection tag. Their author keeps them fresh in other ways.
+#[derive(Clone, HydraCacheEntity)]
+#[hydracache(entity = "pan", collection = "pans")]
+struct Pan(#[hydracache(id)] u64);
+
+#[invalidates(tags = ["pan:{id}"])]
+fn edit_pan(id: u64) {}
+
+#[invalidates(by_call(kitchen))]
+fn buy_pan(kitchen: u64) {}
+
+#[cached(tags = ["kitchen:{kitchen}"])]
+fn by_call(kitchen: u64) -> Vec<Pan> {
+    vec![Pan(1)]
+}
+
+#[cached(tags = ["pans_of:{kitchen}"])]
+fn by_manual_api(kitchen: u64) -> Vec<Pan> {
+    vec![Pan(1)]
+}
+
+#[cached(tags = |_| [format!("pans_of:{kitchen}")])]
+fn by_closure(kitchen: u64) -> Vec<Pan> {
+    vec![Pan(1)]
+}
+
+#[cached(tags = ["popular"], ttl = "10s")]
+fn by_ttl() -> Vec<Pan> {
+    vec![Pan(1)]
+}
+
+#[cached(tags = ["pan:{one}", "pan:{other}"])]
+fn by_rows(one: u64, other: u64) -> Vec<Pan> {
+    vec![Pan(one), Pan(other)]
+}
+
+#[cached(tags = ["follows:{viewer}"])]
+fn menus_without_collection(viewer: u64) -> Vec<Menu> {
+    vec![Menu(1)]
+}
+
+#[track_caller]
+fn assert_reported(problems: &[String], function: &str, parts: [&str; 3]) {
+    let problem = problems.iter().find(|problem| problem.contains(function)).expect(function);
+    for part in parts {
+        assert!(problem.contains(part), "`{part}` is missing in: {problem}");
+    }
+    // Without its collection, the list would be just as stale, and no longer be reported.
+    assert!(!problem.contains("remove"), "{problem}");
+}
+
 #[test]
 fn only_a_list_that_no_write_invalidates_for_a_new_row_is_reported() {
     let runtime = Runtime::builder().cache(HydraCache::local()).install().unwrap();
-    drop([wrong_feed(9), first_fix(9), second_fix(9), not_narrowed(), by_parent(3), by_target(9)]);
-    drop((menus(9), wines(9), spices(9)));
+    drop([
+        wrong_feed(9),
+        with_wildcard(9),
+        without_collection(9),
+        not_narrowed(),
+        by_parent(3),
+        by_target(9),
+    ]);
+    drop((menus(9), menus_without_collection(9), wines(9), spices(9)));
+    drop((wrong_steps(4), steps(4), steps(5), wrong_tips(4)));
+    drop([by_call(1), by_manual_api(1), by_closure(1), by_ttl(), by_rows(1, 2)]);
 
     let problems = runtime.problems();
-    let [problem] = &problems[..] else { panic!("{problems:#?}") };
-    for part in ["wrong_feed", "publish", "`recipe:*`", "remove `recipes`"] {
-        assert!(problem.contains(part), "`{part}` is missing in: {problem}");
-    }
+    assert_eq!(problems.len(), 3, "{problems:#?}");
+    assert_reported(&problems, "wrong_feed", ["publish", "`recipe:*`", "rows of one parent"]);
+    assert_reported(&problems, "wrong_tips", ["add_tip", "`tip:*`", "its row and `tips_of:{recipe}`"]);
+    assert_reported(&problems, "wrong_steps", ["edit_step", "`step:*`", "add `steps_of:{recipe}`"]);
 
     publish(2);
     assert!(wrong_feed::peek(9).is_some(), "the report invalidates nothing more");
-    assert!(first_fix::peek(9).is_none());
+    assert!(with_wildcard::peek(9).is_none());
+
+    add_step(2, 4);
+    assert!(steps::peek(4).is_none() && steps::peek(5).is_some());
+    assert!(wrong_steps::peek(4).is_some());
+
+    add_menu();
+    assert!(menus_without_collection::peek(9).is_none());
+    runtime.default_cache().invalidate_tag("pans_of:1").fire();
+    assert!(by_manual_api::peek(1).is_none() && by_closure::peek(1).is_none());
 }

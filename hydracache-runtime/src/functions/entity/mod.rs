@@ -270,6 +270,13 @@ impl EntityDescriptor {
         format!("{}::{}", self.module(), self.type_name())
     }
 
+    /// The tag that advice gives to a list of one parent's rows: `files_of:{folder}` for `{folder}`.
+    pub(crate) fn tag_of_list(&self, parent: &str) -> String {
+        // A tag that begins with `file:` would be taken for a row.
+        let rows = self.collection().unwrap_or(self.entity()).replace(':', "_");
+        format!("{rows}_of:{parent}")
+    }
+
     source_location!("type", "derive");
 }
 

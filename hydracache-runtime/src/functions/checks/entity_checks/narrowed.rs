@@ -3,10 +3,12 @@
 use crate::functions::descriptors::call_site::CallSite;
 use crate::functions::descriptors::tag_template::TagTemplate;
 use crate::functions::entity::EntityDescriptor;
+use crate::functions::entity::in_values::narrows_list;
 use crate::functions::links::reads::tags_of_rows;
 use crate::functions::links::{Write, writes};
 use crate::functions::submitted;
 use crate::key::tag::entities;
+use crate::key::tag::shorthand::is_shorthand;
 use crate::problem::{Finding, finding};
 
 /// Describes a list of the entity that no write invalidates for a new row, such as one that is tagged
@@ -14,8 +16,7 @@ use crate::problem::{Finding, finding};
 pub(super) fn misses_new_rows(site: &CallSite, entity: &EntityDescriptor) -> Option<Finding> {
     let name = entity.entity();
     let collection = entity.collection()?;
-    let is_list = site.entity().is_some_and(|own| own.name == name && own.is_list);
-    if !is_list || !site.tag_templates().contains(&collection) || site.is_open_list() {
+    if !site.is_list_of(name) || !site.tag_templates().contains(&collection) || site.is_open_list() {
         return None;
     }
     // A change feed invalidates narrowed lists too. It may run in another process, so a `table` must count.
@@ -33,10 +34,32 @@ pub(super) fn misses_new_rows(site: &CallSite, entity: &EntityDescriptor) -> Opt
     if writes().any(may_add_row) {
         return None;
     }
+    let recipe = recipe(site, entity);
     Some(finding!(
         "{site} has the tag `{collection}`, but a tag with an id narrows the list, so {write} does not \
          invalidate it when it adds a row",
-        fix = "add `{name}:*` to its tags. If the other tag alone decides which rows are listed, remove \
-               `{collection}` instead"
+        fix = "if it lists the rows of one parent, {recipe}. Otherwise add `{name}:*` to its tags"
     ))
+}
+
+/// What the writes of a parent's list must invalidate. The collection stays on the list: without it, the list
+/// would be just as stale, and no longer be reported.
+fn recipe(site: &CallSite, entity: &EntityDescriptor) -> String {
+    const WRITES: &str = "let each insert or move invalidate its row and";
+    let has_collection = true;
+    let narrowing = site.declared_tags().into_iter().rfind(|tag| {
+        !tag.is_computed
+            && !is_shorthand(tag.written)
+            && narrows_list(tag.written, site.module_tags(), has_collection)
+    });
+    let Some(tag) = narrowing else { return format!("{WRITES} the list's tag") };
+    // The tag of the parent's row would also invalidate the parent, and each list of parents.
+    let is_row = submitted::derives().any(|derived| tag.is_row_of(derived.entity()));
+    match tag.written.rsplit_once(':') {
+        Some((_, parent)) if is_row => {
+            let own = entity.tag_of_list(parent);
+            format!("add `{own}` to its tags, and {WRITES} that tag")
+        }
+        _ => format!("{WRITES} `{}`", tag.written),
+    }
 }
