@@ -6,9 +6,11 @@
 //! | `problems.rs` | the lasting mistakes of `problem/`, as warnings |
 //! | `warnings.rs` | rules that find functions which waste time or do not work |
 //! | `reach.rs` | whether a frequent write ends more entries than it must |
+//! | `parent.rs` | the tag to advise for the rows of one parent |
 //! | `audit.rs` | what the audits of all caches have found |
 
 mod audit;
+mod parent;
 mod problems;
 mod reach;
 mod report;

@@ -1,5 +1,6 @@
 //! Whether a write invalidates more entries of a function than it must, and what would help.
 
+use super::parent::Parent;
 use crate::functions::descriptors::call_site::CallSite;
 use crate::functions::entity::EntityDescriptor;
 use crate::functions::submitted;
@@ -27,15 +28,6 @@ pub(super) enum Reach {
     Function,
 }
 
-/// Each entry seems to list the rows of one parent, such as the users of a team.
-#[derive(Clone, Copy)]
-pub(super) struct Parent {
-    /// The parent's tag, if the derive of the rows declares it.
-    tag: Option<&'static str>,
-    /// The collection of the rows.
-    collection: Option<&'static str>,
-}
-
 impl Reach {
     /// Judges a write by its target, and by the entries of the function that it has invalidated.
     pub(super) fn of(by: &InvalidatedBy, site: &'static CallSite) -> Self {
@@ -59,7 +51,8 @@ impl Reach {
         if are_of_other_rows && let Some(wildcard) = wildcard_of_struct(site, name) {
             let entity = wildcard.trim_end_matches(":*");
             // The id in `post(post_id)` is no parent, so only a tag of the derive counts here.
-            let parent = of_row.and_then(|rows| Parent::of(rows, site)).filter(|parent| parent.tag.is_some());
+            let parent =
+                of_row.and_then(|rows| Parent::of(rows, site)).filter(|parent| parent.has_tag_of_derive());
             return Self::AnyRow { entity, wildcard: Some(wildcard), parent, has_arguments };
         }
         let of_collection = entity_where(|entity| {
@@ -177,38 +170,6 @@ fn deriving(entity: &str, wildcard: &str) -> String {
          Keep that tag if a write to another row can change the result, as in a list of these rows, a filter \
          or a ranking"
     )
-}
-
-impl Parent {
-    /// `None` unless an argument is named after a tag of the rows or after another entity. A list of the
-    /// latest rows has only a `page` or a `before_id`.
-    fn of(rows: &'static EntityDescriptor, site: &CallSite) -> Option<Self> {
-        let arguments = site.arguments().iter().map(|argument| argument.trim_end_matches("_id"));
-        let names: Vec<&str> = arguments.filter(|name| *name != rows.entity()).collect();
-        // `team:{team_id}` has the words `team` and `team_id`.
-        let has_name =
-            |tag: &&str| tag.split([':', '{', '}']).any(|word| names.contains(&word.trim_end_matches("_id")));
-        let tag = rows.tags().iter().copied().filter(|tag| tag.contains('{')).find(has_name);
-        if tag.is_none() && entity_where(|entity| names.contains(&entity.entity())).is_none() {
-            return None;
-        }
-        Some(Self { tag, collection: rows.collection() })
-    }
-
-    fn narrowing(self, by: &InvalidatedBy) -> String {
-        let advice = match self.tag {
-            Some(tag) => format!("If each depends only on rows with one such tag, declare `{tag}` instead"),
-            None => "If each depends only on the rows of one parent, declare a tag of that parent instead"
-                .to_owned(),
-        };
-        if by.is_trigger() {
-            return format!("{advice}, and add it to the triggers with `with_tag`");
-        }
-        let not_all = self.collection.map(|all| format!(", but not `{all}`")).unwrap_or_default();
-        format!(
-            "{advice}. With that narrower tag, each write must invalidate the row's old and new tag{not_all}"
-        )
-    }
 }
 
 #[cfg(test)]

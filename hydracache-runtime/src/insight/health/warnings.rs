@@ -19,7 +19,7 @@ use crate::insight::functions::report::FunctionReport;
 use crate::insight::numbers::{float, spell, unix_millis};
 use crate::insight::rows::subject::Subject;
 use crate::insight::rows::totals::Totals;
-use crate::insight::writes::invalidated_by::InvalidatedBy;
+use crate::insight::writes::invalidated_by::{InvalidatedBy, writes_per_minute};
 
 /// A rule about wasted time needs at least this many calls.
 const FEWEST_CALLS: u64 = 20;
@@ -278,7 +278,8 @@ fn invalidated_often(facts: &Facts<'_>) -> Option<Warning> {
         return None;
     }
     let lives = spell(by.ended.mean_age());
-    let text = format!("Invalidated {:.0} times a minute; entries live {lives}", by.per_minute);
+    let rate = writes_per_minute(facts.invalidated_by);
+    let text = format!("Invalidated {rate:.0} times a minute; entries live {lives}");
     let cure = reach.cure(by);
     Some(facts.warning(Severity::Warning, "invalidated_often", text, cure))
 }

@@ -7,6 +7,9 @@ use crate::functions::descriptors::invalidator::Invalidator;
 use crate::functions::submitted;
 use crate::observe::journal::Author;
 
+/// The name of each place that is no attribute.
+pub(super) const DIRECT_CALL: &str = "direct call";
+
 /// A place in the source code that invalidates.
 #[derive(Debug, Clone, Default, Serialize)]
 pub(crate) struct AuthorReport {
@@ -57,7 +60,7 @@ pub(crate) fn function_at(file: &str, line: u32) -> String {
     }
     match submitted::functions().iter().find(|site| (site.file(), site.line()) == (file, line)) {
         Some(site) => site.name().to_owned(),
-        None => "direct call".to_owned(),
+        None => DIRECT_CALL.to_owned(),
     }
 }
 

@@ -56,7 +56,7 @@ fn open_list(payer: u64) -> Vec<Bill> {
     vec![Bill { id: payer, payer }]
 }
 
-#[cached(tags = ["payer:{payer}"])]
+#[cached(tags = ["bills", "payer:{payer}"])]
 fn narrow_list(payer: u64) -> Vec<Bill> {
     vec![Bill { id: payer, payer }]
 }
@@ -81,7 +81,7 @@ async fn with_lists(list: fn(u64) -> Vec<Bill>) -> Cures {
 #[tokio::test]
 async fn lists_that_any_row_ends_are_cured_by_the_tag_of_the_derive() {
     let (before, after) = (with_lists(open_list).await, with_lists(narrow_list).await);
-    assert_cured("invalidated_often", "declare `payer:{payer}`", [&before, &after]);
+    assert_cured("invalidated_often", "tag it `bills` and `payer:{payer}`", [&before, &after]);
     assert!(before["invalidated_often"].contains("old and new tag"), "{before:?}");
 }
 
@@ -102,4 +102,46 @@ async fn a_list_that_few_writes_change_is_cured_by_a_tag_of_those() {
     let before = advice(local(), async |round, _| (whole_list(), save(round + 1))).await;
     let after = advice(local(), async |round, _| (overdue(), save(round + 1))).await;
     assert_cured("invalidated_often", "a tag that only those invalidate", [&before, &after]);
+}
+
+#[tokio::test]
+async fn the_rate_counts_each_write_once() {
+    #[cached(tags = ["rota"])]
+    fn rota() {}
+    #[invalidates(tags = ["rota"])]
+    fn hire() {}
+    #[invalidates(tags = ["rota"])]
+    #[invalidates(all(rota))]
+    fn dismiss() {}
+
+    const WRITES: f64 = 40.0;
+    // The rate is by the real time, of which at least a second counts. The other tests of this process may
+    // push writes out of the journal, which only lowers it.
+    let mut rates = Vec::new();
+    for _ in 0..20 {
+        let began = std::time::Instant::now();
+        let runtime = Runtime::isolated();
+        let _cache = runtime.enter();
+        let cache = runtime.default_cache();
+        let writes: [&dyn Fn(); 4] = [&hire, &dismiss, &|| cache.invalidate_tag("rota").fire(), &|| {
+            cache.invalidate_tag("rota").fire()
+        }];
+        let warnings = warnings_after(&runtime, async {
+            for write in (0..10).flat_map(|_| writes) {
+                rota();
+                write();
+            }
+        })
+        .await;
+        let Some(warning) = warnings.iter().find(|warning| warning["kind"] == "invalidated_often") else {
+            continue;
+        };
+        let rate: f64 = warning["text"].as_str().unwrap().split(' ').nth(1).unwrap().parse().unwrap();
+        assert!(rate <= 60.0 * WRITES, "{warning}");
+        if rate >= 0.9 * 60.0 * WRITES / began.elapsed().as_secs_f64().max(1.0) {
+            return;
+        }
+        rates.push(rate);
+    }
+    panic!("{WRITES} writes gave the rates {rates:?}");
 }

@@ -2,6 +2,7 @@
 
 mod cures;
 mod invalidations;
+mod parents;
 mod second_tier;
 mod unchanged_reloads;
 
