@@ -16,6 +16,9 @@ static CHECKS: PlainMutex<SortedMap<String, u64>> = PlainMutex::new(SortedMap::n
 /// The functions with a value that could not be compared as a whole.
 static NOT_COMPARABLE: PlainMutex<Vec<String>> = PlainMutex::new(Vec::new());
 
+/// The functions with a cached call that could not be repeated after a write.
+static SKIPPED_AFTER_WRITE: PlainMutex<SortedMap<String, ()>> = PlainMutex::new(SortedMap::new());
+
 /// The file and the line of each annotated write that has run.
 static WRITES: PlainMutex<SortedMap<(&str, u32), ()>> = PlainMutex::new(SortedMap::new());
 
@@ -47,6 +50,14 @@ pub(super) fn record_not_comparable(function: &str) {
 
 pub(crate) fn is_not_comparable(function: &str) -> bool {
     NOT_COMPARABLE.lock().iter().any(|known| known == function)
+}
+
+pub(super) fn record_skipped_after_write(function: &str) {
+    SKIPPED_AFTER_WRITE.lock().get_or_insert(function, || ());
+}
+
+pub(crate) fn was_skipped_after_write(function: &str) -> bool {
+    SKIPPED_AFTER_WRITE.lock().get(function).is_some()
 }
 
 #[inline]

@@ -85,6 +85,10 @@ impl Checker for Auditor {
         let told = AuditArguments::of(told.as_ref());
         let Arguments { outside_key, kept } = told.map(AuditArguments::take_arguments).unwrap_or_default();
         let replay = replay_of(claim, *function, kept);
+        let lacks_replay = self.repeats_calls() && replay.is_none() && !entry.stored.is_failure();
+        if lacks_replay && let Some(function) = function {
+            self.record_without_replay(function.name());
+        }
         // For an entry that is made of others, a test needs `finished` to see which of them are newer.
         let has_parts = self.is_test() && entry.dependencies().is_some();
         let loaded = match (function, told) {

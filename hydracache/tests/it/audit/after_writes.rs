@@ -2,6 +2,7 @@
 
 use std::borrow::Cow;
 use std::cell::Cell;
+use std::collections::HashMap;
 use std::rc::Rc;
 use std::sync::{Arc, Mutex};
 
@@ -153,6 +154,84 @@ async fn the_coverage_names_what_was_not_seen() {
     let has = |names: &[String], name: &str| names.iter().any(|known| known.ends_with(name));
     assert!(has(&coverage.never_checked, "::never_read") && !has(&coverage.never_checked, "::covered"));
     assert!(has(&coverage.never_run, "::never_written") && !has(&coverage.never_run, "::put_covered"));
+}
+
+/// Whether the summary of the audit says that this function was not repeated after a write.
+fn is_listed_as_skipped(function: &str) -> bool {
+    // The text has room for few names, and the other tests of this process add theirs.
+    let coverage = serde_json::to_value(AuditCoverage::of_this_process()).unwrap();
+    coverage["skipped_after_writes"].as_array().is_some_and(|names| names.contains(&function.into()))
+}
+
+/// Unlike [`Repository`], it is not `Clone`.
+#[derive(Default)]
+struct Archive(Source);
+
+#[cached_impl(name = "archive", receiver = skip)]
+impl Archive {
+    #[cached(tags = ["archived"])]
+    fn before_write(&self) -> u64 {
+        self.0.read()
+    }
+
+    #[cached(tags = ["archived"])]
+    fn after_write(&self) -> u64 {
+        self.0.read()
+    }
+
+    #[cached(tags = ["archived"])]
+    fn only_hits(&self) -> u64 {
+        self.0.read()
+    }
+
+    #[cached(tags = ["archived"])]
+    fn read_again(&self) -> u64 {
+        self.0.read()
+    }
+}
+
+#[hydracache::test(audit)]
+async fn the_coverage_names_each_kind_of_call_that_a_write_could_not_repeat() {
+    #[cached(name = "skipped.bulk", bulk = ids)]
+    fn in_bulk(ids: &[u8]) -> HashMap<u8, u8> {
+        ids.iter().map(|id| (*id, *id)).collect()
+    }
+    #[cached(name = "skipped.generic")]
+    fn generic<T: hydracache::KeySegment>(_id: T) {}
+    #[cached(name = "skipped.awaited")]
+    async fn awaited() {}
+    #[cached(name = "repeated")]
+    fn repeated(_id: u8) {}
+
+    let archive = Archive::default();
+    let _ = (archive.before_write(), in_bulk(&[1]), generic(1), awaited().await, repeated(1));
+    repeated::refresh(2);
+    // This write blocks the only thread of the runtime.
+    unrelated();
+    archive.after_write();
+    for function in ["archive.before_write", "skipped.bulk", "skipped.generic", "skipped.awaited"] {
+        assert!(is_listed_as_skipped(function), "{function}");
+    }
+    assert!(!is_listed_as_skipped("repeated") && !is_listed_as_skipped("archive.after_write"));
+    let summary = AuditCoverage::of_this_process().to_string();
+    assert!(summary.contains("\n  not repeated after writes (derive `Clone` for `self`"), "{summary}");
+}
+
+#[hydracache::test(audit(after_writes = false))]
+async fn an_audit_of_hits_lists_no_function_as_skipped() {
+    Archive::default().only_hits();
+    unrelated();
+    assert!(!is_listed_as_skipped("archive.only_hits"));
+}
+
+#[hydracache::test(audit(grace = "0s"))]
+#[should_panic(expected = "returned an outdated value")]
+async fn another_read_finds_what_a_write_could_not_repeat() {
+    let archive = Archive::default();
+    archive.read_again();
+    archive.0.write();
+    unrelated();
+    archive.read_again();
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -18,6 +18,7 @@ export function audit({ dry_run: isDry, checked, outdated, inconclusive, functio
     functions.filter((fn) => fn.undecided + fn.failed + fn.skipped > 0).map(undecided),
     unseen(coverage.never_checked, 'Not checked so far: '),
     unseen(coverage.not_comparable, 'Not fully compared: ', 'Derive `PartialEq` for the value, or say what to compare with `audit_by`.'),
+    unseen(coverage.skipped_after_writes, 'Not repeated after writes: ', 'Derive `Clone` for `self` and the arguments, or read again in the test.'),
     unseen(coverage.never_run, 'Writes that have not run so far: '),
   );
 }
