@@ -18,6 +18,7 @@ mod executors;
 mod histories;
 mod lifetimes;
 mod loaders;
+mod parent_lists;
 mod places;
 mod recursion;
 mod rules;

@@ -97,6 +97,8 @@ const TIERS: &[Job] = &[
         .count("HYDRACACHE_ALL_CELLS", 1),
     Job::tests("random histories of entities in each place", "promises", &["entity_histories::"])
         .count("HYDRACACHE_ENTITY_HISTORIES", 170),
+    Job::tests("random histories of the lists of one parent", "promises", &["parent_lists::"])
+        .count("HYDRACACHE_LIST_HISTORIES", 10),
     Job::tests("random histories of bulk calls", "promises", &["bulk_histories::"])
         .count("HYDRACACHE_BULK_HISTORIES", 200),
     Job::tests("a long chain of dependent values", "second_tier", &["a_chain_of_1000_values"]),
