@@ -16,7 +16,7 @@ const AIRPORTS: &str = include_str!("../../data/airports.csv");
 
 /// `HydraCacheEntity` defines the tag of an airport: `airport:<icao>`.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, HydraCacheEntity)]
-#[hydracache(entity = "airport")]
+#[hydracache(entity = "airport", collection = "airports")]
 struct Airport {
     #[hydracache(id)]
     icao: String,
@@ -52,8 +52,8 @@ impl Table {
         found
     }
 
-    /// Reads all airports of a country. The tag lets writes invalidate the list of one country only.
-    #[cached(receiver = skip, tags = ["country:{country}"])]
+    /// Reads all airports of a country. Its own tag keeps it cached while other countries are written.
+    #[cached(receiver = skip, tags = ["airports", "airports_of:{country}"])]
     async fn of_country(&self, country: &str) -> Vec<Airport> {
         self.rows().values().filter(|airport| airport.country == country).cloned().collect()
     }
@@ -64,28 +64,28 @@ impl Table {
         self.rows().len()
     }
 
-    /// Invalidates one entry of `find` by its key, and the list of the country by its tag.
+    /// Invalidates the airport, and the list that contains it.
     ///
-    /// Both are known before the body runs. They are invalidated even if the body panics or its future is
+    /// The tag is known before the body runs. It is invalidated even if the body panics or its future is
     /// dropped, because the write may have happened by then. After an `Err` too.
-    #[invalidates(Self::find(&airport.icao), tags = ["country:{airport.country}"])]
+    #[invalidates(tags = ["airport:{airport.icao}"])]
     async fn rename(&self, airport: &Airport, name: &str) -> Result<(), NoSuchAirport> {
         let mut rows = self.rows();
         name.clone_into(&mut rows.get_mut(&airport.icao).ok_or(NoSuchAirport)?.name);
         Ok(())
     }
 
-    /// Invalidates every entry of `count` with `all(…)`.
+    /// Invalidates every entry of `count` with `all(…)`, and the list that gains the airport by its tag.
     ///
     /// `when` receives the value in `Ok`. If it returns `false`, nothing is invalidated.
-    #[invalidates(Self::find(&airport.icao), all(Self::count), tags = ["country:{airport.country}"], when = |added| *added)]
+    #[invalidates(all(Self::count), tags = ["airport:{airport.icao}", "airports_of:{airport.country}"], when = |added| *added)]
     async fn add(&self, airport: Airport) -> Result<bool, NoSuchAirport> {
         Ok(self.rows().insert(airport.icao.clone(), airport).is_none())
     }
 
     /// Stores the written airport as the result of `find`, so the next read is a hit.
     #[cache_put(Self::find(&airport.icao) = Some(airport.clone()))]
-    #[invalidates(tags = ["country:{airport.country}"])]
+    #[invalidates(tags = ["airport:{airport.icao}", "airports_of:{airport.country}"])]
     async fn replace(&self, airport: &Airport) -> Result<(), NoSuchAirport> {
         self.rows().insert(airport.icao.clone(), airport.clone());
         Ok(())
@@ -110,7 +110,8 @@ async fn main() -> Result<(), Box<dyn Error>> {
 
     println!("After a write, the next read returns the new value, and so do lists with the airport:");
     let heathrow = table.find("EGLL").await.ok_or("EGLL is missing")?;
-    let (british, icelandic) = (table.of_country("GB").await.len(), table.of_country("IS").await.len());
+    table.of_country("GB").await;
+    let icelandic = table.of_country("IS").await.len();
     assert_eq!(table.rename(&heathrow, "Heathrow").await, Ok(()));
     let renamed = table.find("EGLL").await.ok_or("EGLL is gone")?;
     println!("  EGLL was {:?} and is now {:?}", heathrow.name, renamed.name);
@@ -121,9 +122,10 @@ async fn main() -> Result<(), Box<dyn Error>> {
 
     println!("A write that returns an error invalidates as well, because it may have happened:");
     let nowhere = Airport { icao: "????".to_owned(), ..heathrow.clone() };
+    assert_eq!(table.find("????").await, None);
     assert_eq!(table.rename(&nowhere, "Nowhere").await, Err(NoSuchAirport));
-    assert_eq!(Table::of_country_cache().peek("GB"), None);
-    println!("  the list of {british} airports in GB is loaded again");
+    assert_eq!(Table::find_cache().peek("????"), None);
+    println!("  the cached `None` of ???? is loaded again");
 
     println!("`when` checks the result: replacing an existing airport does not invalidate the count.");
     let all = table.count().await;
