@@ -8,7 +8,7 @@ use crate::rounds::Effort;
 use crate::rows::instructions::CHILD;
 use crate::rows::shapes::limits;
 use crate::rows::writes::WRITER;
-use crate::rows::{ROWS, Row, blocking};
+use crate::rows::{ROWS, Row, blocking, replicas};
 
 /// Internal option: measure one row and print only its section.
 pub(crate) const SECTION: &str = "section";
@@ -40,6 +40,8 @@ pub(crate) enum Command {
     },
     /// Run one of the processes of the row `writes`.
     Writer(String),
+    /// Run one of the processes of the row `replicas`.
+    Replica(String),
     /// Run one contestant, as a child process under valgrind.
     Counted {
         contestant: String,
@@ -77,6 +79,7 @@ pub(crate) fn parse(arguments: impl IntoIterator<Item = OsString>) -> Result<Com
                 let case = parser.value()?.string()?;
                 return Ok(Command::BlockingSample { case, library: parser.value()?.string()? });
             }
+            Arg::Long(replicas::CHILD) => return Ok(Command::Replica(parser.value()?.string()?)),
             Arg::Long(child) if child == SECTION => section = true,
             Arg::Long("help") | Arg::Short('h') => return Ok(Command::Help),
             Arg::Long(child) if child == CHILD => {

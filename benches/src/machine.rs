@@ -1,4 +1,4 @@
-//! The machine of a measurement: its description, and whether it is idle.
+//! The machine of a measurement: its description, whether it is idle, and its CPU time.
 
 use std::env::consts::{ARCH, OS};
 use std::fs;
@@ -52,6 +52,19 @@ pub(crate) fn description() -> String {
         today(),
         load().map_or_else(String::new, |load| format!("; load average at start: {load:.2}")),
     )
+}
+
+/// The CPU time of this process so far.
+#[cfg(unix)]
+pub(crate) fn cpu_nanos() -> f64 {
+    let time = rustix::time::clock_gettime(rustix::time::ClockId::ProcessCPUTime);
+    crate::number::nanos(Duration::try_from(time).expect("CPU time is not negative"))
+}
+
+/// Not measured on this system.
+#[cfg(not(unix))]
+pub(crate) fn cpu_nanos() -> f64 {
+    f64::NAN
 }
 
 fn cpu() -> Option<String> {

@@ -17,6 +17,7 @@ mod contestants;
 mod machine;
 mod number;
 mod readme;
+mod redis_server;
 mod rounds;
 mod rows;
 mod table;
@@ -55,6 +56,7 @@ fn run() -> Result<(), String> {
         Command::Writer(settings) => {
             rows::writes::run_writer(&settings).map_err(|error| error.to_string())?;
         }
+        Command::Replica(settings) => rows::replicas::serve(&settings).map_err(|error| error.to_string())?,
         Command::Section { row, effort } => {
             let section = (row.measure)(effort);
             print!("{section}");

@@ -19,6 +19,7 @@ mod memory;
 mod miss;
 mod overtaken;
 mod redis_costs;
+pub(crate) mod replicas;
 mod service;
 pub(crate) mod shapes;
 mod states;
@@ -36,7 +37,7 @@ pub(crate) struct Row {
     pub(crate) measure: fn(Effort) -> Section,
 }
 
-pub(crate) const ROWS: [Row; 27] = [
+pub(crate) const ROWS: [Row; 28] = [
     Row { name: "shapes", about: "a call, by its arguments", measure: shapes::measure },
     Row { name: "blocking", about: "pure blocking functions", measure: blocking::measure },
     Row { name: "context", about: "a recursion over a large input", measure: blocking::context::measure },
@@ -58,6 +59,7 @@ pub(crate) const ROWS: [Row; 27] = [
     Row { name: "burst", about: "100,000 writes on three nodes", measure: burst::measure },
     Row { name: "tier", about: "a second tier on Redis", measure: tier::measure },
     Row { name: "redis-costs", about: "entities, lists and writes on Redis", measure: redis_costs::measure },
+    Row { name: "replicas", about: "two replicas of a blog on Redis", measure: replicas::measure },
     Row { name: "disk", about: "a second tier on the disk", measure: disk::measure },
     Row { name: "database", about: "a hit of a prepared database result", measure: database::measure },
     Row { name: "actuator", about: "a hit while the actuator is in use", measure: actuator::measure },

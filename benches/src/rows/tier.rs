@@ -2,8 +2,6 @@
 
 use std::collections::HashMap;
 use std::hint::black_box;
-use std::net::{Ipv4Addr, TcpListener, TcpStream};
-use std::process::{Child, Command, Stdio};
 use std::time::Instant;
 
 use hydracache::{HydraCache, Runtime, cached};
@@ -13,6 +11,7 @@ use redis::aio::MultiplexedConnection;
 
 use crate::contestants::ours::runtime_with;
 use crate::number::{as_f64, nanos};
+use crate::redis_server::Server;
 use crate::rounds::{Effort, Figures};
 use crate::table::Section;
 use crate::workload::{Failure, Record};
@@ -32,37 +31,6 @@ async fn far(id: u64) -> Result<Record, Failure> {
 #[cached(crate = ::hydracache, name = "tier.many", tags = ["users"], bulk = ids, tier_only)]
 async fn many(ids: &[u64]) -> Result<HashMap<u64, Record>, Failure> {
     Ok(ids.iter().map(|id| (*id, Record::of(*id))).collect())
-}
-
-/// A server for this row. Dropping it kills the process.
-pub(super) struct Server {
-    process: Child,
-    pub(super) url: String,
-}
-
-impl Server {
-    /// `None` if there is no program for it.
-    pub(super) fn start() -> Option<Self> {
-        let port = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).ok()?.local_addr().ok()?.port();
-        let start = |program: &&str| {
-            let mut command = Command::new(program);
-            command.args(["--bind", "127.0.0.1", "--save", "", "--port", &port.to_string()]);
-            command.stdout(Stdio::null()).spawn().ok()
-        };
-        let process = ["redis-server", "valkey-server"].iter().find_map(start)?;
-        while TcpStream::connect((Ipv4Addr::LOCALHOST, port)).is_err() {
-            std::thread::yield_now();
-        }
-        Some(Self { process, url: format!("redis://127.0.0.1:{port}") })
-    }
-}
-
-impl Drop for Server {
-    fn drop(&mut self) {
-        // Both fail only if the process has already exited.
-        let _ = self.process.kill();
-        let _ = self.process.wait();
-    }
 }
 
 pub(crate) fn measure(effort: Effort) -> Section {

@@ -12,9 +12,9 @@ use hydracache::{HydraCache, Runtime, Tag, invalidates};
 use hydracache_cluster::{HydraCluster, RedisBus, RedisTier};
 use tokio::task::JoinSet;
 
-use super::tier::Server;
 use crate::contestants::ours::runtime_with;
 use crate::number::{median, nanos, short};
+use crate::redis_server::Server;
 use crate::rounds::Effort;
 use crate::table::Section;
 

@@ -3,8 +3,10 @@
 use std::ops::Range;
 use std::time::{Duration, Instant};
 
-use super::replica::{Call, Connection, Replica, Source};
+use super::replica::{Call, Replica, Source};
+use crate::machine::cpu_nanos;
 use crate::number::{as_f64, median, nanos, short};
+use crate::redis_server::Connection;
 use crate::rounds::Effort;
 use crate::table::Section;
 
@@ -114,17 +116,4 @@ impl Meter<'_> {
             commands: as_f64(self.server.commands().await - commands_before) / calls,
         }
     }
-}
-
-/// The CPU time of this process so far.
-#[cfg(unix)]
-fn cpu_nanos() -> f64 {
-    let time = rustix::time::clock_gettime(rustix::time::ClockId::ProcessCPUTime);
-    nanos(Duration::try_from(time).expect("CPU time is not negative"))
-}
-
-/// Not measured on this system.
-#[cfg(not(unix))]
-fn cpu_nanos() -> f64 {
-    f64::NAN
 }

@@ -5,8 +5,9 @@ use std::time::Duration;
 
 use tokio::task::JoinSet;
 
-use super::replica::{Call, Connection, Replica, Source};
+use super::replica::{Call, Replica, Source};
 use crate::number::whole;
+use crate::redis_server::Connection;
 use crate::rounds::Effort;
 use crate::table::Section;
 

@@ -4,7 +4,7 @@ mod calls;
 mod fleet;
 mod replica;
 
-use super::tier::Server;
+use crate::redis_server::Server;
 use crate::rounds::Effort;
 use crate::table::Section;
 

@@ -7,15 +7,11 @@ use std::time::Duration;
 
 use hydracache::{HydraCache, HydraCacheEntity, Runtime, cached, invalidates};
 use hydracache_cluster::RedisTier;
-use redis::aio::MultiplexedConnection;
-use redis::{AsyncConnectionConfig, Cmd, FromRedisValue, cmd};
-use serde::de::DeserializeOwned;
+use redis::cmd;
 use serde::{Deserialize, Serialize};
 
 use crate::contestants::ours::runtime_with;
-
-/// A timeout would turn a slow call into a load.
-const TIMEOUT: Duration = Duration::from_secs(30);
+use crate::redis_server::{Connection, TIMEOUT};
 
 #[derive(Clone, Serialize, Deserialize, HydraCacheEntity)]
 #[hydracache(crate = ::hydracache, entity = "article", collection = "articles")]
@@ -117,9 +113,15 @@ impl Replica {
     pub(super) async fn call(&self, source: &Source, call: Call, id: u64) {
         match self {
             Self::ByHand(redis) => match call {
-                Call::Plain => redis.get_or_set(format!("title:{id}"), source.title(id)).await,
-                Call::Entity => redis.get_or_set(format!("article:{id}"), source.article(id)).await,
-                Call::List(rows) => redis.get_or_set(format!("list:{id}"), source.list(id, rows)).await,
+                Call::Plain => {
+                    drop(black_box(redis.get_or_set(format!("title:{id}"), source.title(id)).await))
+                }
+                Call::Entity => {
+                    drop(black_box(redis.get_or_set(format!("article:{id}"), source.article(id)).await))
+                }
+                Call::List(rows) => {
+                    drop(black_box(redis.get_or_set(format!("list:{id}"), source.list(id, rows)).await))
+                }
                 Call::Write => redis.send(cmd("DEL").arg(format!("article:{id}"))).await,
             },
             Self::Annotated(runtime) => match call {
@@ -136,40 +138,5 @@ impl Replica {
         if let Self::Annotated(runtime) = self {
             runtime.default_cache().drain(TIMEOUT).await.expect("the server runs");
         }
-    }
-}
-
-#[derive(Clone)]
-pub(super) struct Connection(MultiplexedConnection);
-
-impl Connection {
-    pub(super) async fn open(url: &str) -> Self {
-        let client = redis::Client::open(url).expect("the URL is right");
-        let config = AsyncConnectionConfig::new().set_response_timeout(Some(TIMEOUT));
-        Self(client.get_multiplexed_async_connection_with_config(&config).await.expect("the server runs"))
-    }
-
-    pub(super) async fn flush(&self) {
-        self.send::<()>(&cmd("FLUSHALL")).await;
-    }
-
-    /// The commands of all clients so far, including those in scripts, and excluding this one.
-    pub(super) async fn commands(&self) -> u64 {
-        let info: redis::InfoDict = self.send(cmd("INFO").arg("stats")).await;
-        info.get("total_commands_processed").expect("each server counts its commands")
-    }
-
-    async fn get_or_set<T: Serialize + DeserializeOwned>(&self, key: String, load: impl Future<Output = T>) {
-        let stored: Option<Vec<u8>> = self.send(cmd("GET").arg(&key)).await;
-        if let Some(bytes) = stored {
-            black_box(postcard::from_bytes::<T>(&bytes).expect("the key has this type"));
-        } else {
-            let bytes = postcard::to_stdvec(&load.await).expect("the value can be encoded");
-            self.send::<()>(cmd("SETEX").arg(&key).arg(300).arg(bytes)).await;
-        }
-    }
-
-    async fn send<T: FromRedisValue>(&self, command: &Cmd) -> T {
-        command.query_async(&mut self.0.clone()).await.expect("the server runs")
     }
 }
