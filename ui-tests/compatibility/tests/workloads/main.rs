@@ -13,6 +13,7 @@ mod large_values;
 mod meter;
 mod refreshes;
 mod replicas;
+mod rolling_restart;
 mod server;
 mod shop;
 mod simulation;
@@ -52,6 +53,7 @@ const WORKLOADS: &[Workload] = &[
     ("write that stores and invalidates", || writes::store_and_invalidate(Memory)),
     ("write that stores and invalidates, Redis", || writes::store_and_invalidate(Redis)),
     ("write with two attributes, Redis bus", writes::two_attributes),
+    ("rolling restart of 4 replicas, full Redis bus", rolling_restart::on_a_full_stream),
     ("page of 50 prices", refreshes::page),
     ("polled dashboard", refreshes::dashboard),
     ("export of 1,000 stale rows", refreshes::export),

@@ -11,7 +11,7 @@ use crate::meter::{Figures, Meter, problems};
 use crate::server::Server;
 
 /// Real time after which a workload counts as hung.
-const HUNG: Duration = Duration::from_mins(2);
+pub(crate) const HUNG: Duration = Duration::from_mins(2);
 
 /// A lease is renewed in real time. This one is so long that no renewal adds to the commands.
 pub(crate) const LEASE: Duration = Duration::from_hours(1);
