@@ -67,14 +67,7 @@ const KINDS: [Kind; 5] = [
         is_installed: mysql::has_mariadb,
         task: "keep-mariadb",
     },
-    Kind {
-        name: "Redis",
-        variable: "HYDRACACHE_TEST_REDIS",
-        package: "redis-server",
-        programs: "redis-server or valkey-server",
-        is_installed: || plain::REDIS.is_installed(),
-        task: "keep-redis",
-    },
+    REDIS,
     Kind {
         name: "NATS",
         variable: "HYDRACACHE_TEST_NATS",
@@ -93,6 +86,15 @@ const CHROMEDRIVER: Kind = Kind {
     programs: "chromedriver, chromium",
     is_installed: chromedriver::is_installed,
     task: "keep-chromedriver",
+};
+
+const REDIS: Kind = Kind {
+    name: "Redis",
+    variable: "HYDRACACHE_TEST_REDIS",
+    package: "redis-server",
+    programs: "redis-server or valkey-server",
+    is_installed: || plain::REDIS.is_installed(),
+    task: "keep-redis",
 };
 
 /// Not among the others, because Debian has no package of it.
@@ -118,6 +120,14 @@ const LIBPQ: Kind =
 
 pub(crate) fn has_program(name: &str) -> bool {
     program::first_of(&[name]).is_some()
+}
+
+/// The variable for the tests of Valkey. They start servers of their own, so they get the program.
+fn valkey() -> anyhow::Result<Option<(&'static str, String)>> {
+    if !conda::VALKEY.provide()? {
+        return Ok(None);
+    }
+    Ok(conda::VALKEY.program().map(|path| ("HYDRACACHE_TEST_VALKEY", path.display().to_string())))
 }
 
 /// The running servers. Dropping this stops them. The default has none.
@@ -155,16 +165,17 @@ impl Servers {
             println!("{}: started, {url}", kind.name);
             variables.push((kind.variable, url));
         }
-        // Its tests start servers of their own, so they get the program.
-        if conda::VALKEY.provide()? {
-            variables.extend(
-                conda::VALKEY.program().map(|path| ("HYDRACACHE_TEST_VALKEY", path.display().to_string())),
-            );
-        }
+        variables.extend(valkey()?);
         Ok(Self { variables, _keepers: keepers })
     }
 
-    /// The same for ChromeDriver alone.
+    /// Starts nothing, but installs Redis and Valkey for tests that start their own.
+    pub(crate) fn for_own_redis() -> anyhow::Result<Self> {
+        install(&[&REDIS])?;
+        Ok(Self { variables: Vec::from_iter(valkey()?), _keepers: Vec::new() })
+    }
+
+    /// As [`start`](Self::start), for ChromeDriver alone.
     pub(crate) fn start_chromedriver() -> anyhow::Result<Self> {
         if is_set(std::env::var_os(CHROMEDRIVER.variable).as_deref()) {
             return Ok(Self::default());

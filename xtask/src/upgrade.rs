@@ -1,5 +1,6 @@
 //! `cargo xtask upgrade`: a rolling deploy from an earlier release to this code, checked for stale reads.
 
+pub(crate) mod bus;
 mod deploy;
 mod node;
 mod program;

@@ -7,6 +7,7 @@
 
 mod bad_input;
 mod bus;
+mod bus_race;
 mod busy_reads;
 mod causes;
 mod closed_connections;

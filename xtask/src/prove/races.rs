@@ -75,6 +75,15 @@ pub(super) const RACES: &[Race] = &[
         count: ("HYDRACACHE_NESTED_TIER_READS", "40000"),
     },
     Race {
+        name: "Redis bus",
+        promise: "No read after `catch_up` is stale, and a fault costs an idle replica at most three flushes.",
+        how: "Three processes are paused and replaced, while the stream is trimmed or deleted, Redis or Valkey \
+              restarts, or Sentinel replaces a killed primary.",
+        program: "redis",
+        filter: "bus_race::no_read_is_stale",
+        count: ("HYDRACACHE_BUS_FAULTS", "90"),
+    },
+    Race {
         name: "disk tier",
         promise: "No process reads a stale value from the disk after an invalidation has returned.",
         how: "Eight processes share a directory that is too small, while they are killed and its files are deleted.",

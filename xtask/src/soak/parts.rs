@@ -106,6 +106,8 @@ const TIERS: &[Job] = &[
         .count("HYDRACACHE_PRESSURE_READS", 25_000),
     Job::tests("processes that start during a failover of Redis", "redis", &["failover_race::processes_"])
         .count("HYDRACACHE_FAILOVERS", 40),
+    Job::tests("faults of a bus on Redis with three processes", "redis", &["bus_race::"])
+        .count("HYDRACACHE_BUS_FAULTS", 90),
     Job::tests("reads of a write in another process", "redis", &["own_writes::after_catching_up"])
         .count("HYDRACACHE_CATCH_UP_WRITES", 10_000),
     Job::tests("nested reads of two processes on Redis", "owner_loads", &["nested::on_redis::"])
@@ -137,6 +139,8 @@ const DRIVERS: &[Job] = &[
 
 const UPGRADE: &[Job] = &[
     Job::xtask("rolling deploys from each release", &["upgrade"]).count("HYDRACACHE_UPGRADE_WRITES", 100),
+    Job::xtask("faults of a bus with a replica of an earlier release", &["upgrade", "--bus"])
+        .count("HYDRACACHE_BUS_FAULTS", 45),
     Job::xtask("the examples of each release that use servers", &["earlier-examples", "--from-git"]),
 ];
 

@@ -1,0 +1,117 @@
+//! A primary behind a Sentinel, and what goes wrong with it.
+
+use test_tools::wait::until_blocking;
+
+use crate::server::Server;
+
+const STREAM: &str = "hydracache:invalidations";
+
+#[derive(Debug, Clone, Copy, PartialEq)]
+pub(super) enum Fault {
+    Trim,
+    Delete,
+    FlushAll,
+    RestartEmpty,
+    RestartFromSnapshot,
+    /// The primary is killed, and Sentinel promotes a standby that lacks the last messages.
+    FailoverWithLoss,
+    /// The same with a standby that was connected until the end.
+    Failover,
+    /// A replica is killed, and a new one joins a stream that has lost its first messages.
+    NewReplica,
+    None,
+}
+
+pub(super) struct Servers {
+    primary: Server,
+    /// It exists only from the preparation of a failover until its promotion.
+    standby: Option<Server>,
+    sentinel: Server,
+}
+
+impl Servers {
+    /// `None` if there is no program for them.
+    pub(super) fn start() -> Option<Self> {
+        let primary = Server::start()?;
+        let sentinel = Server::sentinel(primary.port);
+        // On a busy machine, Sentinel would replace a primary that still runs, which `RedisBus` does not
+        // protect against. After a pause of its own, it would do nothing for 30 s.
+        succeed(&sentinel, &["SENTINEL", "SET", "main", "down-after-milliseconds", "3600000"]);
+        succeed(&sentinel, &["SENTINEL", "DEBUG", "tilt-trigger", "3600000"]);
+        Some(Self { primary, standby: None, sentinel })
+    }
+
+    pub(super) fn url(&self) -> String {
+        format!("redis-sentinel://127.0.0.1:{}#main", self.sentinel.port)
+    }
+
+    /// Sets the moment to which the data will go back.
+    pub(super) fn prepare(&mut self, fault: Fault) {
+        match fault {
+            Fault::RestartFromSnapshot => succeed(&self.primary, &["SAVE"]),
+            Fault::Failover => self.standby = Some(self.known_standby()),
+            Fault::FailoverWithLoss => {
+                let standby = self.known_standby();
+                // With a wrong password it cannot connect again.
+                standby.set("masterauth", "wrong");
+                succeed(&standby, &["CLIENT", "KILL", "TYPE", "master"]);
+                self.standby = Some(standby);
+            }
+            _ => {}
+        }
+    }
+
+    /// Returns when a primary accepts writes again.
+    pub(super) fn inflict(&mut self, fault: Fault) {
+        match fault {
+            Fault::Trim => succeed(&self.primary, &["XTRIM", STREAM, "MAXLEN", "0"]),
+            Fault::NewReplica => succeed(&self.primary, &["XTRIM", STREAM, "MAXLEN", "5"]),
+            Fault::Delete => succeed(&self.primary, &["DEL", STREAM]),
+            Fault::FlushAll => succeed(&self.primary, &["FLUSHALL"]),
+            Fault::RestartEmpty => {
+                self.primary.kill();
+                let snapshot = self.primary.folder.path().join("dump.rdb");
+                if snapshot.exists() {
+                    std::fs::remove_file(snapshot).unwrap();
+                }
+                self.primary.restart();
+            }
+            Fault::RestartFromSnapshot => {
+                self.primary.kill();
+                self.primary.restart();
+            }
+            Fault::Failover | Fault::FailoverWithLoss => self.fail_over(),
+            Fault::None => {}
+        }
+    }
+
+    fn known_standby(&self) -> Server {
+        let standby = self.primary.replica();
+        // Sentinel forgets the former primaries, and looks for standbys at once.
+        succeed(&self.sentinel, &["SENTINEL", "RESET", "main"]);
+        self.sentinel.until(&["SENTINEL", "REPLICAS", "main"], &port_field(&standby));
+        standby
+    }
+
+    fn fail_over(&mut self) {
+        let standby = self.standby.take().expect("the failover is prepared");
+        self.primary.kill();
+        until_blocking("Sentinel promotes the standby", || {
+            // It refuses until it has heard from the standby, and while the failover runs.
+            self.sentinel.command(&["SENTINEL", "FAILOVER", "main"]);
+            self.sentinel.command(&["SENTINEL", "MASTER", "main"]).contains(&port_field(&standby))
+        });
+        self.primary = standby;
+    }
+}
+
+/// How Sentinel lists the port of a server.
+fn port_field(server: &Server) -> String {
+    let port = server.port.to_string();
+    format!("\r\nport\r\n${}\r\n{port}\r\n", port.len())
+}
+
+fn succeed(server: &Server, command: &[&str]) {
+    let answer = server.command(command);
+    assert!(!answer.starts_with('-'), "{command:?}: {answer}");
+}
