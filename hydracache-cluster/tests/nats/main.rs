@@ -3,6 +3,7 @@
 #![allow(clippy::unwrap_used, reason = "clippy recognises test functions, but not their helpers")]
 
 mod dead_node;
+mod lost_stream;
 
 use std::hash::{BuildHasher, RandomState};
 use std::sync::LazyLock;

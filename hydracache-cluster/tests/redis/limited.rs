@@ -73,7 +73,7 @@ fn the_documented_rights_are_enough() {
             &server,
             "bus",
             "~hydracache:*",
-            include_str!("../../clients/src/redis_bus.rs"),
+            include_str!("../../clients/src/redis_bus/mod.rs"),
         ));
         assert_eq!(server.command(&["ACL", "LOG"]), "*0\r\n");
     });

@@ -7,6 +7,11 @@
 
 mod bad_input;
 mod bus;
+mod bus_catch_up;
+mod bus_losses;
+mod bus_newcomers;
+mod bus_replica;
+mod bus_writes;
 mod busy_reads;
 mod causes;
 mod closed_connections;

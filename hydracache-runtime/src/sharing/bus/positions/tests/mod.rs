@@ -229,6 +229,25 @@ fn memory_is_bounded_and_a_forgotten_publisher_leads_to_a_flush() {
 }
 
 #[test]
+fn in_a_full_table_a_generated_name_is_judged_by_its_numbers() {
+    let job = |run, sequence| key(&generated_name("job", run), run, sequence);
+    let positions = after(&(0..=MAX_PUBLISHERS as u64).map(|run| job(run, 1)).collect::<Vec<_>>());
+    assert_eq!(positions.judge(&job(u64::MAX, 1)), Verdict::Apply);
+    assert_eq!(
+        positions.judge(&job(0, 2)),
+        gaps([(&generated_name("job", 0), 0, 1..=1)]),
+        "it was forgotten"
+    );
+}
+
+#[test]
+fn covered_messages_leave_the_ends_of_other_generations_missing() {
+    let positions = after(&[key("a", 1, 1)]);
+    assert_eq!(positions.judge_without_earlier(&key("a", 1, 9)), Verdict::Apply);
+    assert_eq!(positions.judge_without_earlier(&key("a", 2, 9)), gaps([("a", 1, 2..=u64::MAX)]));
+}
+
+#[test]
 fn generations_are_bounded_and_the_active_ones_are_kept() {
     let mut positions = Positions::new("me", 1);
     for generation in 1..=20 {

@@ -1,0 +1,131 @@
+//! Processes that join a stream with a long history.
+
+use hydracache_runtime::{CacheInvalidation, CacheInvalidationMessage, HydraCache};
+
+use crate::bus_replica::{STREAM, append, bus, patient, replica, settle, store};
+use crate::process::run;
+use crate::proxy::Proxy;
+use crate::server::{Server, on_both_servers};
+use crate::turn;
+
+const KEYS: u64 = 32;
+
+/// Reads each key, and returns the number of loads.
+async fn loads_of_all_keys(cache: &HydraCache) -> u64 {
+    let before = cache.stats().loads;
+    for key in 0..KEYS {
+        store(cache, &format!("row:{key}")).await;
+    }
+    cache.stats().loads - before
+}
+
+fn invalidation(publisher: u64, sequence: u64, key: &str) -> CacheInvalidationMessage {
+    let what = CacheInvalidation::Key(key.to_owned());
+    CacheInvalidationMessage::new(format!("default-{publisher:016x}"), publisher, sequence, what)
+}
+
+#[test]
+fn jobs_do_not_flush_a_replica_that_has_heard_of_thousands() {
+    let _turn = turn();
+    let Some(server) = Server::start() else { return };
+    let old = replica(&server.url());
+    run(async {
+        old.invalidate_key("other").await.unwrap();
+        append(&server, (1..=4_100).map(|job| ("m".to_owned(), invalidation(job, 1, "other"))));
+        for _ in 0..3 {
+            settle(&replica(&server.url()), &old).await;
+        }
+        assert_eq!(old.stats().flushes, 0);
+    });
+}
+
+#[test]
+fn a_newcomer_does_not_flush_for_peers_whose_messages_were_all_trimmed() {
+    on_both_servers(|| {
+        let Some(server) = Server::start() else { return };
+        let start = || patient(bus(&server.url()).capacity(50)).build();
+        let peers = [(); 4].map(|()| start());
+        run(async {
+            for peer in &peers {
+                peer.invalidate_key("other").await.unwrap();
+            }
+            // A stamp is off by the time that its message takes, so the newcomer begins well after the
+            // writes.
+            let began = std::time::Instant::now();
+            let mut written = 0;
+            while written < 60 || began.elapsed().as_millis() < 500 {
+                peers[0].invalidate_key("other").await.unwrap();
+                written += 1;
+            }
+            let newcomer = start();
+            settle(&peers[0], &newcomer).await;
+            let mut loads = loads_of_all_keys(&newcomer).await;
+            for peer in &peers {
+                settle(peer, &newcomer).await;
+                loads += loads_of_all_keys(&newcomer).await;
+            }
+            assert_eq!(loads, KEYS);
+        });
+    });
+}
+
+#[test]
+fn a_newcomer_takes_the_positions_of_earlier_releases_from_the_last_messages() {
+    let _turn = turn();
+    let Some(server) = Server::start() else { return };
+    let round = |sequence| (1..=4).map(move |peer| ("m".to_owned(), invalidation(peer, sequence, "other")));
+    append(&server, (1..=10).flat_map(round));
+    server.command(&["XTRIM", STREAM, "MAXLEN", "8"]);
+    let [writer, newcomer] = [(); 2].map(|()| replica(&server.url()));
+    run(async {
+        settle(&writer, &newcomer).await;
+        let mut loads = loads_of_all_keys(&newcomer).await;
+        for next in round(11) {
+            append(&server, [next]);
+            settle(&writer, &newcomer).await;
+            loads += loads_of_all_keys(&newcomer).await;
+        }
+        assert_eq!(loads, KEYS);
+
+        append(&server, [("m".to_owned(), invalidation(1, 13, "other"))]);
+        settle(&writer, &newcomer).await;
+        assert_eq!(loads_of_all_keys(&newcomer).await, KEYS, "a later gap is still a loss");
+    });
+}
+
+#[test]
+fn a_newcomer_skips_what_is_older_than_itself_and_applies_the_rest() {
+    let _turn = turn();
+    let Some(server) = Server::start() else { return };
+    // The stamp of each message says that the one before it is an hour older.
+    let hour = 3_600_000_000_u64;
+    let hourly = |number: u64, key| (format!("m {} {hour} {hour}", number - 1), invalidation(1, number, key));
+    append(&server, (1..=9).map(|number| hourly(number, "row:0")));
+    append(&server, [hourly(10, "other")]);
+    server.command(&["XTRIM", STREAM, "MAXLEN", "5"]);
+    let proxy = Proxy::to(&server.url());
+    proxy.hold(true);
+    let [writer, newcomer] = [&server.url(), &proxy.url].map(|url| replica(url));
+    run(async {
+        loads_of_all_keys(&newcomer).await;
+        writer.invalidate_key("row:1").await.unwrap();
+        proxy.hold(false);
+        settle(&writer, &newcomer).await;
+        assert!(!newcomer.contains_key("row:1").await);
+        assert_eq!(loads_of_all_keys(&newcomer).await, 1);
+    });
+}
+
+#[test]
+fn a_gap_that_is_younger_than_the_newcomer_is_a_loss() {
+    let _turn = turn();
+    let Some(server) = Server::start() else { return };
+    let [writer, newcomer] = [(); 2].map(|()| replica(&server.url()));
+    run(async {
+        settle(&writer, &newcomer).await;
+        loads_of_all_keys(&newcomer).await;
+        append(&server, [("m 7 1 1".to_owned(), invalidation(1, 2, "other"))]);
+        settle(&writer, &newcomer).await;
+        assert_eq!(loads_of_all_keys(&newcomer).await, KEYS);
+    });
+}
