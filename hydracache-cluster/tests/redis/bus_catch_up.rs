@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use hydracache_runtime::testing::ManualClock;
+use hydracache_runtime::{CacheInvalidationBus, CacheInvalidationReceive};
 use test_tools::wait::until;
 
 use crate::bus_losses::{invalidate_by_job, replace_stream};
@@ -180,8 +181,6 @@ fn a_replaced_stream_is_noticed_however_long_it_is() {
 /// over.
 #[test]
 fn the_messages_of_a_deleted_stream_do_not_count_for_its_successor() {
-    use hydracache_runtime::{CacheInvalidationBus, CacheInvalidationReceive};
-
     let _turn = turn();
     let Some(server) = Server::start() else { return };
     let bus = bus(&server.url());

@@ -1,10 +1,13 @@
 //! A lost stream costs a replica few flushes, and no invalidation.
 
 use hydracache_runtime::insight::Insight;
-use hydracache_runtime::{CacheInvalidation, CacheInvalidationMessage, HydraCacheRegistry};
+use hydracache_runtime::{
+    CacheInvalidation, CacheInvalidationBus, CacheInvalidationMessage, CacheInvalidationReceive,
+    HydraCacheRegistry,
+};
 use test_tools::wait::until;
 
-use crate::bus_replica::{STREAM, append, calls, last_number, replica, settle, store};
+use crate::bus_replica::{STREAM, append, bus, calls, last_number, replica, settle, store};
 use crate::process::run;
 use crate::proxy::{Proxy, refusal};
 use crate::server::{Server, on_both_servers};
@@ -128,6 +131,25 @@ fn a_stream_that_is_lost_before_the_first_connection_is_noticed() {
         proxy.fail_over(&server.url());
         settle(&replica(&server.url()), &reader).await;
         assert!(!reader.contains_key("row").await);
+    });
+}
+
+/// A cache subscribes again after a loss if a program has wrapped the bus in its own type.
+#[test]
+fn a_new_subscription_does_not_report_the_same_loss_again() {
+    let _turn = turn();
+    let Some(server) = Server::start() else { return };
+    let bus = bus(&server.url());
+    let message = |sequence| CacheInvalidationMessage::new("a", 1, sequence, CacheInvalidation::Flush);
+    run(async {
+        for sequence in 1..=5 {
+            bus.publish(message(sequence)).await.unwrap();
+        }
+        replace_stream(&server, 2);
+        assert!(matches!(bus.subscribe().recv().await, CacheInvalidationReceive::Lagged(_)));
+        let mut second = bus.subscribe();
+        append(&server, [("m".to_owned(), message(6))]);
+        assert!(matches!(second.recv().await, CacheInvalidationReceive::Message(next) if next == message(6)));
     });
 }
 

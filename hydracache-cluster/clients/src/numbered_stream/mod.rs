@@ -18,10 +18,10 @@ use std::future::Future;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+#[cfg(feature = "redis")]
+pub(crate) use reader::Applied;
 pub(crate) use reader::{Entry, Reader};
 pub(crate) use stamp::{Stamp, Stamps};
-#[cfg(feature = "redis")]
-pub(crate) use subscription::Applied;
 pub(crate) use subscription::subscribe;
 
 /// How many of the last messages a reader passes on after a loss. They give the cache the positions of their

@@ -7,7 +7,6 @@ use hydracache_runtime::bus_support::MadeBefore;
 use hydracache_runtime::{CacheInvalidationMessage, CacheInvalidationReceive, CacheResult, ReadProgress};
 use tokio::sync::{Notify, mpsc};
 
-use super::subscription::{Applied, Delivery};
 use super::{Place, Seen, Stamp};
 
 /// A message as the stream has it.
@@ -16,6 +15,24 @@ pub(crate) struct Entry {
     pub(crate) place: Place,
     pub(crate) stamp: Option<Stamp>,
     pub(crate) message: CacheResult<CacheInvalidationMessage>,
+}
+
+/// How far a cache has come.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Applied {
+    /// It has applied each message before this place, or has flushed instead.
+    pub(crate) place: Place,
+    /// For how many losses it has flushed. Numbers can be compared only while this stays the same.
+    pub(crate) losses: u64,
+}
+
+/// What a reader sends to its subscription.
+pub(super) struct Delivery {
+    /// `None` if only the place has changed.
+    pub(super) what: Option<CacheInvalidationReceive>,
+    pub(super) made_before: Option<MadeBefore>,
+    /// What holds when the cache has handled it.
+    pub(super) then: Applied,
 }
 
 pub(crate) struct Reader {

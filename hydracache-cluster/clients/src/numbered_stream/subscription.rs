@@ -10,7 +10,8 @@ use tokio::sync::{Notify, mpsc, watch};
 use tokio::task::JoinHandle;
 use tokio::time::timeout;
 
-use super::{Place, Reader, Source};
+use super::Source;
+use super::reader::{Applied, Delivery, Reader};
 use crate::background::Background;
 
 /// The number of received messages that wait for the cache.
@@ -19,24 +20,6 @@ const QUEUE: usize = 256;
 /// The pause after a failure. It doubles with each one in a row.
 const FIRST_RETRY_DELAY: Duration = Duration::from_millis(100);
 const MAX_RETRY_DELAY: Duration = Duration::from_secs(1);
-
-/// How far a cache has come.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Applied {
-    /// It has applied each message before this place, or has flushed instead.
-    pub(crate) place: Place,
-    /// For how many losses it has flushed. Numbers can be compared only while this stays the same.
-    pub(crate) losses: u64,
-}
-
-/// What a reader sends to its subscription.
-pub(super) struct Delivery {
-    /// `None` if only the place has changed.
-    pub(super) what: Option<CacheInvalidationReceive>,
-    pub(super) made_before: Option<MadeBefore>,
-    /// What holds when the cache has handled it.
-    pub(super) then: Applied,
-}
 
 /// The cache's end of a [`Reader`]. Dropping it stops the reader.
 pub(crate) struct Subscription {
