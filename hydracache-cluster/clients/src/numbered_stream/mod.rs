@@ -60,7 +60,7 @@ impl Seen {
         *self.lock() = end;
     }
 
-    fn place(&self) -> Place {
+    pub(crate) fn place(&self) -> Place {
         *self.lock()
     }
 

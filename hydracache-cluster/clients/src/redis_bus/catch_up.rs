@@ -8,7 +8,7 @@ use tokio::sync::{Notify, mpsc, oneshot, watch};
 use tokio::task::unconstrained;
 
 use super::entries::end_in;
-use super::{READ_TIMEOUT, Shared};
+use super::{PlantedBug, READ_TIMEOUT, Shared};
 use crate::background::Background;
 use crate::numbered_stream::{Applied, Place};
 use crate::redis_server::Link;
@@ -102,6 +102,7 @@ impl Requests {
             if end.is_none() && *self.applied.borrow() == from {
                 self.alarm.notify_waiters();
             }
+            let end = if self.shared.bug == Some(PlantedBug::HastyCatchUp) { Some(0) } else { end };
             for call in sharing.drain(..) {
                 // The caller may have given up.
                 let _ = call.send(Goal { from, end });
