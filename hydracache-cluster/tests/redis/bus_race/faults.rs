@@ -38,6 +38,8 @@ impl Servers {
         // protect against. After a pause of its own, it would do nothing for 30 s.
         succeed(&sentinel, &["SENTINEL", "SET", "main", "down-after-milliseconds", "3600000"]);
         succeed(&sentinel, &["SENTINEL", "DEBUG", "tilt-trigger", "3600000"]);
+        // By default it looks for a new standby only every 10 s.
+        succeed(&sentinel, &["SENTINEL", "DEBUG", "info-period", "300"]);
         Some(Self { primary, standby: None, sentinel })
     }
 
@@ -87,7 +89,7 @@ impl Servers {
 
     fn known_standby(&self) -> Server {
         let standby = self.primary.replica();
-        // Sentinel forgets the former primaries, and looks for standbys at once.
+        // Sentinel forgets the former primaries. A failover would wait for them.
         succeed(&self.sentinel, &["SENTINEL", "RESET", "main"]);
         self.sentinel.until(&["SENTINEL", "REPLICAS", "main"], &port_field(&standby));
         standby

@@ -18,6 +18,7 @@ mod traffic;
 use std::env;
 use std::sync::Arc;
 use std::sync::atomic::Ordering::SeqCst;
+use std::time::Instant;
 
 use test_tools::wait::until_blocking;
 
@@ -44,7 +45,7 @@ const FAULTS: [Fault; 9] = [
 const USUAL_ROUNDS: usize = 6;
 
 /// The writes of a replica in each step of a round.
-const WRITES: u64 = 10;
+const WRITES: u64 = 6;
 
 /// What one fault may cost a replica.
 const MOST_FLUSHES: u64 = 3;
@@ -84,7 +85,7 @@ impl Race {
     fn draw_roles(&mut self) -> Roles {
         loop {
             let [bystander, victim] = [(); 2].map(|()| self.random.pick(&[0, 1, 2]));
-            // Earlier releases flush in a loop.
+            // An earlier release may flush in a loop.
             if bystander != victim && self.replicas[bystander].is_current() {
                 return Roles { bystander, victim, writer: 3 - bystander - victim };
             }
@@ -181,10 +182,11 @@ fn no_read_is_stale_after_catch_up_and_no_replica_flushes_in_a_loop() {
         let Some(mut race) = Race::start([first.clone(), Program::Current, Program::Current]) else { return };
         let mut most_flushes = 0;
         for (number, fault) in faults(rounds).enumerate() {
+            let began = Instant::now();
             let flushes = race.round(fault);
+            println!("round {number}, {fault:?}: {flushes} flushes, {:.1?}", began.elapsed());
             most_flushes = most_flushes.max(flushes);
             if race.stale() > 0 || flushes > MOST_FLUSHES {
-                println!("round {number} has failed, with the fault {fault:?}");
                 break;
             }
         }

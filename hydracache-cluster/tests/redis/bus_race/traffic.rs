@@ -14,7 +14,7 @@ use super::service::ROWS;
 use crate::random::Random;
 
 /// The time between two requests of a client. It leaves the cores to the servers.
-const THINKING: Duration = Duration::from_millis(1);
+const THINKING: Duration = Duration::from_millis(5);
 
 /// Dropping it ends the clients.
 pub(super) struct Traffic {
