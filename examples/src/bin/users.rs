@@ -73,9 +73,9 @@ async fn main() -> Result<(), Box<dyn Error>> {
 }
 
 fn install_cache() -> Result<(), Box<dyn Error>> {
-    let prefix = format!("users-{}", env::var("APP_ENV")?);
-    let redis = hydracache::tier::RedisTier::connect(env::var("REDIS_URL")?).prefix(prefix);
-    let cache = HydraCache::local().max_capacity(100_000).tier(redis);
+    let stream = format!("users-{}", env::var("APP_ENV")?);
+    let bus = hydracache::bus::RedisBus::connect(env::var("REDIS_URL")?)?.stream(stream);
+    let cache = HydraCache::local().max_capacity(100_000).invalidation_bus(bus);
     Runtime::builder().cache(cache).install()?;
     Ok(())
 }

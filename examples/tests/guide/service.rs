@@ -60,7 +60,7 @@ async fn a_deploy_with_caching_off_first_leaves_no_old_value() {
     }
 }
 
-/// A database and a prefix that no other test uses.
+/// A database and a stream that no other test uses.
 struct Site {
     folder: tempfile::TempDir,
     redis: String,
@@ -107,7 +107,7 @@ impl Replica {
         self.request("GET", path, "")
     }
 
-    /// On a busy machine, a write can outlast the `tier_timeout`. Only a confirmed one binds other replicas.
+    /// On a busy machine, a write may stay unconfirmed. Only a confirmed one binds other replicas.
     fn put(&self, path: &str, name: &str) -> String {
         for _ in 0..1000 {
             let before = self.unconfirmed_writes();
