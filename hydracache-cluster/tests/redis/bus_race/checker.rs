@@ -50,7 +50,12 @@ impl Checker {
 
     /// Reads all rows after `catch_up`, and counts the stale ones. `None` if the replica is gone.
     pub(super) fn check(&self, client: &mut Client) -> Option<()> {
-        let stale = self.stale_rows(client, "catch-up-and-read")?;
+        self.check_and(client, || {})
+    }
+
+    /// The same, with a step between the request and its answer.
+    pub(super) fn check_and(&self, client: &mut Client, step: impl FnOnce()) -> Option<()> {
+        let stale = self.stale_rows(|| client.ask_and("catch-up-and-read", step))?;
         self.reads.fetch_add(ROWS as u64, SeqCst);
         self.stale.fetch_add(stale, SeqCst);
         Some(())
@@ -58,12 +63,12 @@ impl Checker {
 
     /// Reads all rows without `catch_up`, so they may be stale for a while.
     pub(super) fn is_fresh(&self, client: &mut Client) -> Option<bool> {
-        Some(self.stale_rows(client, "read")? == 0)
+        Some(self.stale_rows(|| client.ask("read"))? == 0)
     }
 
-    fn stale_rows(&self, client: &mut Client, request: &str) -> Option<u64> {
+    fn stale_rows(&self, read_all: impl FnOnce() -> Option<Vec<u64>>) -> Option<u64> {
         let oldest_allowed = self.confirmed.each_ref().map(|version| version.load(SeqCst));
-        let versions = client.ask(request)?;
+        let versions = read_all()?;
         assert_eq!(versions.len(), ROWS);
         Some(versions.iter().zip(&oldest_allowed).map(|(read, allowed)| u64::from(read < allowed)).sum())
     }

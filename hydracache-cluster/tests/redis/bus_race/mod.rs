@@ -97,6 +97,7 @@ impl Race {
         traffic.add_plain_reader(&self.replicas[bystander]);
         let writes = traffic.add_reader_and_writer(&self.replicas[writer], self.random.next());
         let mut writes_of_victim = traffic.add_reader_and_writer(&self.replicas[victim], self.random.next());
+        let mut waiting_client = self.replicas[victim].connect();
         writes_of_victim.wait_for_more(WRITES);
         self.servers.prepare(fault);
 
@@ -110,8 +111,12 @@ impl Race {
         self.servers.inflict(fault);
         // The paused replicas find a stream that has gone on, or one that may be empty.
         writes.wait_for_more(self.random.pick(&[0, WRITES]));
-        for at in &paused {
-            self.replicas[*at].resume();
+        let resume = || paused.iter().for_each(|at| self.replicas[*at].resume());
+        if self.replicas[victim].is_current() {
+            // This `catch_up` begins before the reader of the victim has noticed the fault.
+            self.checker.check_and(&mut waiting_client, resume).expect("the replica answers");
+        } else {
+            resume();
         }
         if fault == Fault::NewReplica {
             let program = self.replicas[victim].program.clone();

@@ -104,7 +104,13 @@ pub(super) struct Client(BufReader<TcpStream>);
 impl Client {
     /// `None` if the replica has closed the connection.
     pub(super) fn ask(&mut self, request: &str) -> Option<Vec<u64>> {
+        self.ask_and(request, || {})
+    }
+
+    /// The same, with a step between the request and its answer.
+    pub(super) fn ask_and(&mut self, request: &str, step: impl FnOnce()) -> Option<Vec<u64>> {
         self.0.get_mut().write_all(format!("{request}\n").as_bytes()).ok()?;
+        step();
         let mut answer = String::new();
         match self.0.read_line(&mut answer) {
             Ok(0) => None,
