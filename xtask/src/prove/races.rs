@@ -76,7 +76,7 @@ pub(super) const RACES: &[Race] = &[
     },
     Race {
         name: "Redis bus",
-        promise: "No read after `catch_up` is stale, and a fault costs an idle replica at most three flushes.",
+        promise: "No read after `catch_up` is stale. A replica that only reads, without `catch_up`, flushes at most three times for a fault.",
         how: "Three processes are paused and replaced, while the stream is trimmed or deleted, Redis or Valkey \
               restarts, or Sentinel replaces a killed primary.",
         program: "redis",
