@@ -125,6 +125,19 @@ fn wrong_tips(recipe: u64) -> Vec<Tip> {
     vec![Tip(1)]
 }
 
+/// A list of it has no tags of rows, because it has no id field.
+#[derive(Clone, HydraCacheEntity)]
+#[hydracache(entity = "note", collection = "notes", id = u64)]
+struct Note;
+
+#[invalidates(tags = ["note:{id}"])]
+fn add_note(id: u64) {}
+
+#[cached(tags = ["notes", "notes_of:{recipe}"])]
+fn wrong_notes(recipe: u64) -> Vec<Note> {
+    vec![Note]
+}
+
 /// Its lists lack the collection tag. Their author keeps them fresh in other ways.
 #[derive(Clone, HydraCacheEntity)]
 #[hydracache(entity = "pan", collection = "pans")]
@@ -188,13 +201,14 @@ fn only_a_list_that_no_write_invalidates_for_a_new_row_is_reported() {
         by_target(9),
     ]);
     drop((menus(9), menus_without_collection(9), wines(9), spices(9)));
-    drop((wrong_steps(4), steps(4), steps(5), wrong_tips(4)));
+    drop((wrong_steps(4), steps(4), steps(5), wrong_tips(4), wrong_notes(4)));
     drop([by_call(1), by_manual_api(1), by_closure(1), by_ttl(), by_rows(1, 2)]);
 
     let problems = runtime.problems();
-    assert_eq!(problems.len(), 3, "{problems:#?}");
+    assert_eq!(problems.len(), 4, "{problems:#?}");
     assert_reported(&problems, "wrong_feed", ["publish", "`recipe:*`", "rows of one parent"]);
     assert_reported(&problems, "wrong_tips", ["add_tip", "`tip:*`", "its row and `tips_of:{recipe}`"]);
+    assert_reported(&problems, "wrong_notes", ["add_note", "let each write invalidate", "With a limit"]);
     assert_reported(&problems, "wrong_steps", ["edit_step", "`step:*`", "add `steps_of:{recipe}`"]);
 
     publish(2);

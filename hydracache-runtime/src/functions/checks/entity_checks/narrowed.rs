@@ -38,28 +38,34 @@ pub(super) fn misses_new_rows(site: &CallSite, entity: &EntityDescriptor) -> Opt
     Some(finding!(
         "{site} has the tag `{collection}`, but a tag with an id narrows the list, so {write} does not \
          invalidate it when it adds a row",
-        fix = "if it lists the rows of one parent, {recipe}. Otherwise add `{name}:*` to its tags"
+        fix = "if it lists the rows of one parent, {recipe}. With a limit or a second filter, each write must \
+               invalidate the old and the new parent's tag. For any other list, add `{name}:*` to its tags"
     ))
 }
 
 /// What the writes of a parent's list must invalidate. The collection stays on the list: without it, the list
 /// would be just as stale, and no longer be reported.
 fn recipe(site: &CallSite, entity: &EntityDescriptor) -> String {
-    const WRITES: &str = "let each insert or move invalidate its row and";
+    // Without the tags of its rows, a list misses edits and deletes too.
+    let writes = if submitted::has_row_tags(entity.entity()) {
+        "let each insert or move invalidate its row and"
+    } else {
+        "let each write invalidate its row and, for the old and the new parent,"
+    };
     let has_collection = true;
     let narrowing = site.declared_tags().into_iter().rfind(|tag| {
         !tag.is_computed
             && !is_shorthand(tag.written)
             && narrows_list(tag.written, site.module_tags(), has_collection)
     });
-    let Some(tag) = narrowing else { return format!("{WRITES} the list's tag") };
+    let Some(tag) = narrowing else { return format!("{writes} the list's tag") };
     // The tag of the parent's row would also invalidate the parent, and each list of parents.
     let is_row = submitted::derives().any(|derived| tag.is_row_of(derived.entity()));
     match tag.written.rsplit_once(':') {
         Some((_, parent)) if is_row => {
             let own = entity.tag_of_list(parent);
-            format!("add `{own}` to its tags, and {WRITES} that tag")
+            format!("add `{own}` to its tags, and {writes} that tag")
         }
-        _ => format!("{WRITES} `{}`", tag.written),
+        _ => format!("{writes} `{}`", tag.written),
     }
 }
