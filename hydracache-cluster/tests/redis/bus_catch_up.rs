@@ -10,11 +10,11 @@ use hydracache_runtime::{CacheInvalidationBus, CacheInvalidationReceive};
 use test_tools::wait::until;
 
 use crate::bus_losses::{invalidate_by_job, replace_stream};
-use crate::bus_replica::{STREAM, Valve, bus, calls, last_number, patient, replica, settle, store};
+use crate::bus_replica::{STREAM, Valve, bus, last_number, patient, replica, settle, store};
 use crate::failover::promote;
 use crate::process::run;
 use crate::proxy::Proxy;
-use crate::server::{Server, on_both_servers};
+use crate::server::{Server, calls, on_both_servers};
 use crate::turn;
 
 #[test]

@@ -7,10 +7,10 @@ use hydracache_runtime::{
 };
 use test_tools::wait::until;
 
-use crate::bus_replica::{STREAM, append, bus, calls, last_number, replica, settle, store};
+use crate::bus_replica::{STREAM, append, bus, last_number, replica, settle, store};
 use crate::process::run;
 use crate::proxy::{Proxy, refusal};
-use crate::server::{Server, on_both_servers};
+use crate::server::{Server, calls, on_both_servers};
 use crate::turn;
 
 const MOST_FLUSHES: u64 = 3;

@@ -1,9 +1,12 @@
 //! Processes that join a stream with a long history.
 
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU32, Ordering};
+
 use hydracache_runtime::{CacheInvalidation, CacheInvalidationMessage, HydraCache};
 
 use crate::bus_replica::{STREAM, append, bus, patient, replica, settle, store};
-use crate::process::run;
+use crate::process::{run, until};
 use crate::proxy::Proxy;
 use crate::server::{Server, on_both_servers};
 use crate::turn;
@@ -22,6 +25,12 @@ async fn loads_of_all_keys(cache: &HydraCache) -> u64 {
 fn invalidation(publisher: u64, sequence: u64, key: &str) -> CacheInvalidationMessage {
     let what = CacheInvalidation::Key(key.to_owned());
     CacheInvalidationMessage::new(format!("default-{publisher:016x}"), publisher, sequence, what)
+}
+
+/// A message whose stamp says that the one before it is an hour older.
+fn hourly(number: u64, key: &str) -> (String, CacheInvalidationMessage) {
+    let hour = 3_600_000_000_u64;
+    (format!("m {} {hour} {hour}", number - 1), invalidation(1, number, key))
 }
 
 #[test]
@@ -97,9 +106,6 @@ fn a_newcomer_takes_the_positions_of_earlier_releases_from_the_last_messages() {
 fn a_newcomer_skips_what_is_older_than_itself_and_applies_the_rest() {
     let _turn = turn();
     let Some(server) = Server::start() else { return };
-    // The stamp of each message says that the one before it is an hour older.
-    let hour = 3_600_000_000_u64;
-    let hourly = |number: u64, key| (format!("m {} {hour} {hour}", number - 1), invalidation(1, number, key));
     append(&server, (1..=9).map(|number| hourly(number, "row:0")));
     append(&server, [hourly(10, "other")]);
     server.command(&["XTRIM", STREAM, "MAXLEN", "5"]);
@@ -113,6 +119,30 @@ fn a_newcomer_skips_what_is_older_than_itself_and_applies_the_rest() {
         settle(&writer, &newcomer).await;
         assert!(!newcomer.contains_key("row:1").await);
         assert_eq!(loads_of_all_keys(&newcomer).await, 1);
+    });
+}
+
+#[test]
+fn old_messages_do_not_hide_a_loss_while_the_newcomer_could_not_connect() {
+    let _turn = turn();
+    let Some(mut server) = Server::start() else { return };
+    append(&server, (1..=10).map(|number| hourly(number, "other")));
+    assert_eq!(server.command(&["SAVE"]), "+OK\r\n");
+    let proxy = Proxy::to(&server.url());
+    let refusals = Arc::new(AtomicU32::new(0));
+    let counted = Arc::clone(&refusals);
+    proxy.refuse(move |_| counted.fetch_add(1, Ordering::SeqCst) < u32::MAX);
+    let newcomer = replica(&proxy.url);
+    run(async {
+        store(&newcomer, "row").await;
+        append(&server, [("m".to_owned(), invalidation(2, 1, "row"))]);
+        server.kill();
+        server.restart();
+        // The connection that publishes is refused too.
+        until(async || refusals.load(Ordering::SeqCst) >= 12).await;
+        proxy.refuse(|_| false);
+        newcomer.catch_up().await.unwrap();
+        assert!(!newcomer.contains_key("row").await);
     });
 }
 

@@ -47,13 +47,6 @@ pub(crate) async fn settle(writer: &HydraCache, reader: &HydraCache) {
     .await;
 }
 
-/// How often the server has run a command.
-pub(crate) fn calls(server: &Server, command: &str) -> u64 {
-    let all = server.command(&["INFO", "commandstats"]);
-    let Some((_, rest)) = all.split_once(&format!("cmdstat_{command}:calls=")) else { return 0 };
-    rest.split(',').next().unwrap().parse().unwrap()
-}
-
 /// Appends messages, each under the name of its field. An earlier release writes `m`.
 pub(crate) fn append(server: &Server, entries: impl IntoIterator<Item = (String, CacheInvalidationMessage)>) {
     let mut all = redis::pipe();

@@ -10,7 +10,7 @@ use hydracache_runtime::{CacheOptions, HydraCache};
 use crate::cluster::Cluster;
 use crate::process::{PATIENT, Process, run, until};
 use crate::proxy::Proxy;
-use crate::server::{Server, free_port, on_both_servers, unique};
+use crate::server::{Server, calls, free_port, on_both_servers, unique};
 use crate::turn;
 
 /// A URL that leads to the first of the servers that accepts writes.
@@ -41,13 +41,6 @@ pub(crate) async fn until_offset_is_known(server: &Server) {
     // Each check of a connection is a `DEL` and an `INFO`.
     let before = calls(server, "del");
     until(async || calls(server, "del") >= before + 3).await;
-}
-
-/// How often the server has run a command.
-pub(crate) fn calls(server: &Server, command: &str) -> u64 {
-    let stats = server.command(&["INFO", "commandstats"]);
-    let Some((_, rest)) = stats.split_once(&format!("cmdstat_{command}:calls=")) else { return 0 };
-    rest.split(',').next().unwrap().parse().unwrap()
 }
 
 /// Waits until the reads of a cache go to this server. It invalidates nothing.

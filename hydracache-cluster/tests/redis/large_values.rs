@@ -8,10 +8,9 @@ use hydracache_cluster::RedisTier;
 use hydracache_runtime::testing::ManualClock;
 use hydracache_runtime::{HydraCache, Runtime};
 
-use crate::failover::calls;
 use crate::process::{Process, run, until};
 use crate::proxy::Proxy;
-use crate::server::Server;
+use crate::server::{Server, calls};
 use crate::turn;
 
 const TIMEOUT: Duration = Duration::from_millis(500);

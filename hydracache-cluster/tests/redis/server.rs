@@ -175,6 +175,13 @@ fn spawn(port: u16, folder: &TempDir, arguments: &[String]) -> Option<Child> {
     })
 }
 
+/// How often the server has run a command.
+pub(crate) fn calls(server: &Server, command: &str) -> u64 {
+    let all = server.command(&["INFO", "commandstats"]);
+    let Some((_, rest)) = all.split_once(&format!("cmdstat_{command}:calls=")) else { return 0 };
+    rest.split(',').next().unwrap().parse().unwrap()
+}
+
 /// A prefix that no other test has.
 pub(crate) fn unique() -> String {
     format!("{:?}", Marker::random())

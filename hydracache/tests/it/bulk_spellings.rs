@@ -63,6 +63,19 @@ fn a_part_of_a_composite_key_counts_only_if_the_other_parts_agree() {
 }
 
 #[test]
+fn it_is_reported_for_a_function_with_several_rows_for_a_key() {
+    #[cached(bulk = codes, by = |row| row.clone())]
+    fn twice(codes: &[String]) -> Vec<String> {
+        [select(codes), select(codes)].concat()
+    }
+
+    isolated_sync(|| {
+        assert_eq!(twice(&owned(&["en", "fr"])), ["en", "en"]);
+        assert_reported("twice", "fr", "Fr");
+    });
+}
+
+#[test]
 fn it_is_reported_with_caching_off() {
     let config: HydraCacheConfig = serde_json::from_str(r#"{ "enabled": false }"#).unwrap();
     let runtime = Runtime::builder().named("side", HydraCache::local()).config(config).build().unwrap();

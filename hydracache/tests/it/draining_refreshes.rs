@@ -82,9 +82,20 @@ async fn a_refresh_that_outlasts_the_timeout_is_no_error() {
     let desk = Desk::closed();
     runtime.scope(rate(desk.clone(), 0, 2)).await;
     runtime.default_cache().drain(Duration::from_millis(1)).await.unwrap();
+    let mut next = pin!(runtime.default_cache().drain(Duration::from_millis(1)));
+    assert!(poll_once(&mut next).is_ready(), "a source that hangs delays only one call");
     desk.open(1);
     settle().await;
     assert_eq!(runtime.sync_scope(|| rate::peek(0)), Some(2), "the refresh has gone on");
+}
+
+#[tokio::test]
+async fn a_blocking_call_does_not_wait_for_a_refresh_on_its_own_thread() {
+    let runtime = with_expired_rates(HydraCache::local()).await;
+    runtime.scope(rate(Desk::default(), 0, 2)).await;
+    let began = std::time::Instant::now();
+    runtime.default_cache().drain_blocking(PATIENCE).unwrap();
+    assert!(began.elapsed() < PATIENCE);
 }
 
 #[tokio::test]

@@ -66,7 +66,7 @@ struct State {
     change: Option<Change>,
     written: Option<Written>,
     /// See [`LastChange::record_empty_delete`].
-    has_empty_delete: bool,
+    empty_delete_at: Option<Instant>,
     is_closed: bool,
 }
 
@@ -84,15 +84,16 @@ impl LastChange {
         !state.is_closed
     }
 
-    /// Records that a change was a `DEL` of markers that did not exist. The server does not replicate that, so
-    /// a replica can reach the offset after it without having followed until then. From now on, only the next
-    /// byte proves that.
-    pub(super) fn record_empty_delete(&self) {
-        self.state().has_empty_delete = true;
+    /// Records when the server has confirmed a `DEL` of markers that did not exist. The server does not replicate
+    /// that, so a replica can reach the offset after it without having followed until then. For such a change,
+    /// only the next byte proves that.
+    pub(super) fn record_empty_delete(&self, at: Instant) {
+        let mut state = self.state();
+        state.empty_delete_at = state.empty_delete_at.max(Some(at));
     }
 
-    pub(super) fn has_empty_delete(&self) -> bool {
-        self.state().has_empty_delete
+    pub(super) fn empty_delete_at(&self) -> Option<Instant> {
+        self.state().empty_delete_at
     }
 
     pub(super) fn remember(&self, written: Written) {
@@ -114,12 +115,13 @@ impl LastChange {
     /// Takes an offset of the server. It covers only a change from before the question.
     pub(super) fn learn_offset(&self, asked_at: Instant, offset: Option<u64>) {
         let mut state = self.state();
-        let beyond = u64::from(state.has_empty_delete);
+        let empty_delete_at = state.empty_delete_at;
         if let Some(change) = &mut state.change
             && change.offset.is_none()
             && change.confirmed_at < asked_at
         {
-            change.offset = offset.map(|offset| offset.saturating_add(beyond));
+            let may_be_unreplicated = empty_delete_at.is_some_and(|at| change.began_at <= at);
+            change.offset = offset.map(|offset| offset.saturating_add(may_be_unreplicated.into()));
         }
     }
 
@@ -142,7 +144,7 @@ pub(super) struct Former {
     pub(super) change: Change,
     pub(super) proof: Option<Written>,
     /// The next connection may lead to the same server, and learn the offset of the change only then.
-    pub(super) has_empty_delete: bool,
+    pub(super) empty_delete_at: Option<Instant>,
     /// The server has moved the slot to another node of the cluster, and is still a primary.
     pub(super) has_handed_over: bool,
 }
@@ -184,6 +186,17 @@ mod tests {
             last.learn_offset(asked_at, Some(offset));
         }
         assert_eq!(last.close().unwrap().offset, Some(20));
+    }
+
+    #[test]
+    fn an_empty_delete_needs_one_more_byte_until_a_later_change() {
+        let (last, now) = (LastChange::default(), Instant::now());
+        last.record_empty_delete(now);
+        for (began_at, needed) in [(now, 11), (now + Duration::from_nanos(1), 10)] {
+            assert!(last.record(began_at));
+            last.learn_offset(Instant::now() + Duration::from_millis(1), Some(10));
+            assert_eq!(last.state().change.unwrap().offset, Some(needed));
+        }
     }
 
     #[test]

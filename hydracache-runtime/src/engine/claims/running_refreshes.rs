@@ -1,7 +1,10 @@
 //! The background refreshes that are running in this process, so that `drain` can wait for them.
 
+use std::time::Duration;
+
 use event_listener::Event;
 
+use crate::base::platform::Instant;
 use crate::base::sync::PlainMutex;
 use crate::base::sync::fork::PerProcess;
 use crate::engine::Engine;
@@ -17,9 +20,16 @@ struct Refreshes {
 
 #[derive(Default)]
 struct List {
-    /// The number of each refresh, and the id of its cache. The budgets keep this list short.
-    running: Vec<(u64, u64)>,
+    /// The budgets keep this list short.
+    running: Vec<Listed>,
     next_number: u64,
+}
+
+struct Listed {
+    number: u64,
+    /// The id of its cache.
+    cache: u64,
+    began: Instant,
 }
 
 /// Lists a refresh as running, until this is dropped.
@@ -34,44 +44,48 @@ impl RunningRefresh {
         let mut list = all.list.lock();
         let number = list.next_number;
         list.next_number += 1;
-        list.running.push((number, engine.id()));
+        list.running.push(Listed { number, cache: engine.id(), began: Instant::now() });
         Self { all, number }
     }
 }
 
 impl Drop for RunningRefresh {
     fn drop(&mut self) {
-        self.all.list.lock().running.retain(|(number, _)| *number != self.number);
+        self.all.list.lock().running.retain(|listed| listed.number != self.number);
         self.all.ended.notify(usize::MAX);
     }
 }
 
-/// The refreshes that were running at one moment. Later ones do not count, so steady traffic cannot prolong a
-/// wait.
-pub(crate) struct RunningRefreshes {
-    /// `None` for all caches.
-    cache: Option<u64>,
-    first_later_number: u64,
-}
+/// The numbers of the refreshes that were running at one moment. Later ones do not count, so steady traffic
+/// cannot prolong a wait.
+#[derive(Default)]
+pub(crate) struct RunningRefreshes(Vec<u64>);
 
 impl RunningRefreshes {
-    /// Those of one cache, or of the whole process.
-    pub(crate) fn now(of: Option<&Engine>) -> Self {
-        Self { cache: of.map(Engine::id), first_later_number: ALL.get().list.lock().next_number }
+    /// Those of one cache, or of the whole process. A refresh that has run for `timeout` already is left out,
+    /// or one source that hangs would delay each later wait.
+    pub(crate) fn now(of: Option<&Engine>, timeout: Duration) -> Self {
+        let mut numbers = Vec::new();
+        for listed in &ALL.get().list.lock().running {
+            let is_of_cache = of.is_none_or(|engine| engine.id() == listed.cache);
+            if is_of_cache && listed.began.elapsed() < timeout {
+                numbers.push(listed.number);
+            }
+        }
+        Self(numbers)
     }
 
-    pub(crate) fn have_ended(&self) -> bool {
-        let is_one_of_these = |&(number, cache): &(u64, u64)| {
-            number < self.first_later_number && self.cache.is_none_or(|own| own == cache)
-        };
-        !ALL.get().list.lock().running.iter().any(is_one_of_these)
+    pub(crate) fn is_empty(&self) -> bool {
+        self.0.is_empty()
     }
 
     pub(crate) async fn ended(&self) {
+        let all = ALL.get();
         loop {
             // Listening begins before the check, so that a refresh which ends in between still wakes this task.
-            let one_has_ended = ALL.get().ended.listen();
-            if self.have_ended() {
+            let one_has_ended = all.ended.listen();
+            let is_any_running = all.list.lock().running.iter().any(|listed| self.0.contains(&listed.number));
+            if !is_any_running {
                 return;
             }
             one_has_ended.await;

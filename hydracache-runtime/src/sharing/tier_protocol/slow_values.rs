@@ -33,7 +33,8 @@ impl SlowValues {
         self.get(name) == Some(Fetch::IsTooSlow)
     }
 
-    /// The next load of the key tries the tier again, because the next value may be smaller.
+    /// The next load of the key tries the tier again, because the record may have been replaced or
+    /// the network may be faster by then.
     pub(super) fn forget(&self, name: &str) {
         self.0.lock().remove(&xxh3_64(name.as_bytes()));
     }

@@ -122,7 +122,11 @@ async fn a_value_without_the_tags_of_its_rows_needs_the_tag_from_each_write() {
 
     let before = while_uploading(|id| _ = count(id)).await;
     let after = while_uploading(|id| _ = narrowed_count(id)).await;
-    assert_cured("invalidated_often", "declare `photos` and `photos_of:{album_id}` instead", [&before, &after]);
+    assert_cured(
+        "invalidated_often",
+        "declare `photos` and `photos_of:{album_id}` instead",
+        [&before, &after],
+    );
     let without_ids = advice(local(), async |round, _| {
         (0..20).for_each(|id| _ = sketches(id));
         draw(round);
