@@ -172,7 +172,7 @@ impl Servers {
     /// Starts nothing, but installs Redis and Valkey for tests that start their own.
     pub(crate) fn for_own_redis() -> anyhow::Result<Self> {
         install(&[&REDIS])?;
-        Ok(Self { variables: Vec::from_iter(valkey()?), _keepers: Vec::new() })
+        Ok(Self { variables: valkey()?.into_iter().collect(), _keepers: Vec::new() })
     }
 
     /// As [`start`](Self::start), for ChromeDriver alone.

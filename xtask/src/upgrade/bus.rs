@@ -44,7 +44,8 @@ fn build_replica(commit: &str) -> anyhow::Result<PathBuf> {
     fs::copy(workspace::root().join(SOURCE), package.join("src/service.rs"))?;
     release::add_member(&root, PACKAGE)?;
 
-    // With a test among the targets, the dependencies have the features of the tests, and are compiled already.
+    // With a test among the targets, the dependencies have the features of the tests, and are compiled
+    // already.
     let mut build = workspace::cargo(&["build", "--workspace", "--all-features", "--test", "tools"]);
     let target = workspace::target()?;
     build.args(["--bin", PACKAGE, "--target-dir"]).arg(&target).current_dir(root);

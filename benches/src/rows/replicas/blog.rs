@@ -158,7 +158,7 @@ impl Blog {
     }
 
     fn text(&self, row: u64, bytes: usize) -> String {
-        let start = fastrand::Rng::with_seed(row << 16 | bytes as u64).usize(..self.prose.len() - bytes);
+        let start = fastrand::Rng::with_seed((row << 16) | bytes as u64).usize(..self.prose.len() - bytes);
         self.prose[start..start + bytes].to_owned()
     }
 }
