@@ -10,7 +10,7 @@ use hydracache_runtime::{CacheOptions, HydraCache};
 use crate::cluster::Cluster;
 use crate::process::{PATIENT, Process, run, until};
 use crate::proxy::Proxy;
-use crate::server::{Server, free_port, on_both_servers, unique};
+use crate::server::{Server, calls, free_port, on_both_servers, unique};
 use crate::turn;
 
 /// A URL that leads to the first of the servers that accepts writes.
@@ -41,13 +41,6 @@ pub(crate) async fn until_offset_is_known(server: &Server) {
     // Each check of a connection is a `DEL` and an `INFO`.
     let before = calls(server, "del");
     until(async || calls(server, "del") >= before + 3).await;
-}
-
-/// How often the server has run a command.
-pub(crate) fn calls(server: &Server, command: &str) -> u64 {
-    let stats = server.command(&["INFO", "commandstats"]);
-    let Some((_, rest)) = stats.split_once(&format!("cmdstat_{command}:calls=")) else { return 0 };
-    rest.split(',').next().unwrap().parse().unwrap()
 }
 
 /// Waits until the reads of a cache go to this server. It invalidates nothing.
@@ -146,10 +139,10 @@ fn it_is_final_if_a_full_former_primary_has_nothing_to_delete() {
         // A ping of the replica would advance the offset.
         former.set("repl-ping-replica-period", "3600");
         let next = former.replica();
+        former.set("maxmemory", "1");
         let writer = Process::patient(RedisTier::connect(any_of(&[&former, &next])), &Arc::default());
         run(async {
             writer.cache.invalidate_tag("other").await.unwrap();
-            former.set("maxmemory", "1");
             until_replicated(&former, &next).await;
             promote(&next);
             let reader = write_behind_a_new_process(&writer, next.tier()).await;
