@@ -84,9 +84,9 @@ impl LastChange {
         !state.is_closed
     }
 
-    /// Records when the server has confirmed a `DEL` of markers that did not exist. The server does not replicate
-    /// that, so a replica can reach the offset after it without having followed until then. For such a change,
-    /// only the next byte proves that.
+    /// Records when the server has confirmed a `DEL` of markers that did not exist. The server does not
+    /// replicate that, so a replica can reach the offset after it without having followed until then. For
+    /// such a change, only the next byte proves that.
     pub(super) fn record_empty_delete(&self, at: Instant) {
         let mut state = self.state();
         state.empty_delete_at = state.empty_delete_at.max(Some(at));

@@ -82,7 +82,8 @@ impl RunningRefreshes {
     pub(crate) async fn ended(&self) {
         let all = ALL.get();
         loop {
-            // Listening begins before the check, so that a refresh which ends in between still wakes this task.
+            // Listening begins before the check, so that a refresh which ends in between still wakes this
+            // task.
             let one_has_ended = all.ended.listen();
             let is_any_running = all.list.lock().running.iter().any(|listed| self.0.contains(&listed.number));
             if !is_any_running {

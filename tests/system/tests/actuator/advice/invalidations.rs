@@ -124,7 +124,7 @@ async fn the_rate_counts_each_write_once() {
         let _cache = runtime.enter();
         let cache = runtime.default_cache();
         let writes: [&dyn Fn(); 4] = [&hire, &dismiss, &|| cache.invalidate_tag("rota").fire(), &|| {
-            cache.invalidate_tag("rota").fire()
+            cache.invalidate_tag("rota").fire();
         }];
         let warnings = warnings_after(&runtime, async {
             for write in (0..10).flat_map(|_| writes) {
