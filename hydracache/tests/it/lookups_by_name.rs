@@ -70,6 +70,7 @@ fn viewer(id: Option<i64>) -> Option<Pilot> {
 }
 
 #[test]
+#[allow(clippy::ref_option_ref, reason = "the generated code borrows each argument")]
 fn another_row_spares_an_id_that_is_none() {
     #[cached]
     fn greeting(id: Option<i64>) -> bool {

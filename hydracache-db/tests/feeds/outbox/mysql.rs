@@ -51,7 +51,7 @@ async fn a_frozen_process_stops_no_follower() {
 async fn assert_follows_beside_an_open_transaction(reading: &MySqlPool, pool: &MySqlPool) {
     let insert = "insert into hydracache_outbox (kind, name) values ('tag', 'x')";
     for rows in [1, 2, 5, 100, 2_000] {
-        MySql::run(pool, &(insert.to_owned() + &", ('tag', 'x')".repeat(rows - 1))).await;
+        MySql::run(pool, &(insert.to_owned() + ", ('tag', 'x')".repeat(rows - 1).as_str())).await;
         let mut open = pool.begin().await.unwrap();
         sqlx::raw_sql(insert).execute(&mut *open).await.unwrap();
         assert_follows(reading, pool).await;

@@ -125,7 +125,11 @@ async fn a_renamed_column_fails_no_write_and_leaves_nothing_stale() {
     service.name(1).await;
     let rename = |from, to| format!("alter table users rename {from} to {to};");
     service
-        .write(&(rename("id", "number") + "update users set name = 'Augusta';" + &rename("number", "id")))
+        .write(
+            &(rename("id", "number")
+                + "update users set name = 'Augusta';"
+                + rename("number", "id").as_str()),
+        )
         .await;
     assert_eq!(service.name(1).await.as_deref(), Some("Augusta"));
 }
