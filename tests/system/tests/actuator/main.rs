@@ -1,0 +1,24 @@
+//! The HTTP endpoints for operators.
+
+#![allow(clippy::unwrap_used, reason = "a test may unwrap")]
+
+mod access;
+mod actix;
+mod advice;
+mod blame;
+mod client;
+mod elsewhere;
+mod events;
+mod explain;
+mod limits;
+mod links;
+mod memoized;
+mod metrics;
+mod nested_and_audit;
+mod reasons;
+mod routes;
+mod samples;
+mod savings;
+mod server;
+mod warnings;
+mod writes;

@@ -1,0 +1,18 @@
+//! A value in a second tier is a whole entry. Most tests run on the disk and on a real Redis.
+//!
+//! A new cache with the same tier stands for a new process. `shop/` has two real releases of one program.
+#![allow(clippy::unwrap_used, reason = "a test that panics fails")]
+
+mod advice;
+mod ages;
+mod dependencies;
+mod entities;
+mod named_caches;
+mod outages;
+mod owners;
+mod reads;
+mod refreshes;
+mod releases;
+mod settings;
+mod support;
+mod writes;
