@@ -5,8 +5,7 @@ use std::hash::Hash;
 
 use foldhash::fast::RandomState;
 
-use super::batcher::{Member, QueryFacts};
-use super::runner::keys_of;
+use super::batcher::{Member, QueryFacts, keys_of};
 use crate::load::bulk::spelling::{Spelling, find_respelled};
 use crate::problem::ProblemKind;
 
