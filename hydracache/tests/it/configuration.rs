@@ -264,12 +264,9 @@ fn a_setting_that_belongs_to_the_owner_of_the_entries_is_reported_as_ignored() {
 #[test]
 fn the_timeout_of_a_tier_can_be_set() {
     let tier = hydracache::testing::InMemoryTier::new();
-    let cache = HydraCache::local().tier(tier.clone()).tier_timeout(Duration::from_secs(2));
+    let cache = HydraCache::local().tier(tier.same_connection()).tier_timeout(Duration::from_secs(2));
     let timeout = |value| json!({"caches": {"default": {"tier_timeout": value}}});
     let runtime = configured(timeout("3ms")).cache(cache).build().unwrap();
-    // A tier that is frozen before it has connected would thaw then.
-    runtime.default_cache().invalidate_tag("any").fire();
-    runtime.default_cache().drain_blocking(Duration::from_secs(60)).unwrap();
     tier.freeze();
     runtime.default_cache().invalidate_tag("any").wait_blocking().unwrap_err();
     let error = runtime.default_cache().tier_status().unwrap().last_error.unwrap();
