@@ -136,6 +136,21 @@ async fn a_bulk_read_lets_the_database_decide_whose_row_it_is() {
     }
 }
 
+#[tokio::test]
+async fn with_ignore_case_a_row_in_another_spelling_is_returned_and_is_no_problem() {
+    #[derive(Debug, Clone, Serialize, Deserialize, HydraCacheEntity)]
+    #[hydracache(entity = "author", ignore_case)]
+    struct Author(#[hydracache(id)] String);
+
+    let db = DbCache::new(HydraCache::local().build(), "db");
+    let query = |names: Vec<String>| async move {
+        Ok::<Vec<_>, sqlx::Error>(names.iter().map(|name| Author(name.to_uppercase())).collect())
+    };
+    let rows = db.for_entities::<Author>(["éva", "ada"].map(str::to_owned)).load_many(query).await.unwrap();
+    assert_eq!((rows["éva"].0.as_str(), rows["ada"].0.as_str()), ("ÉVA", "ADA"));
+    assert_eq!(db.cache().stats().not_stored, 0);
+}
+
 #[derive(Debug, Clone, Serialize, Deserialize, HydraCacheEntity)]
 #[hydracache(entity = "member")]
 struct Member {
