@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context as _, ensure};
 
 use crate::servers::Servers;
-use crate::workspace;
+use crate::{suite, workspace};
 use races::{RACES, Race};
 use tally::Tally;
 
@@ -69,10 +69,11 @@ impl Plan {
         Ok(tally)
     }
 
-    /// Has the packages and features of `cargo xtask test`, so that a debug build is shared with it.
     fn cargo_test(self) -> Command {
-        let mut command = workspace::cargo(&["test", "--workspace", "--all-features"]);
-        command.args((!self.is_debug).then_some("--release"));
-        command
+        if self.is_debug {
+            suite::on_workspace(&["test"])
+        } else {
+            workspace::cargo(&["test", "--workspace", "--all-features", "--release"])
+        }
     }
 }

@@ -131,7 +131,7 @@ fn documentation_tests() -> Command {
 }
 
 /// These commands share one build. The quick tests and the soak use the runtime without optimisation.
-fn on_workspace(arguments: &[&str]) -> Command {
+pub(crate) fn on_workspace(arguments: &[&str]) -> Command {
     let mut command = workspace::cargo(arguments);
     command.args(["--workspace", "--all-features", "--no-fail-fast"]);
     if cfg!(unix) {

@@ -22,7 +22,7 @@ pub(super) fn text(plan: Plan, tallies: &[Tally]) -> String {
 
 ## Counts
 
-Measured with version {version}, in a {profile} build on {OS} ({ARCH}) with {cores} cores.
+Measured with version {version}, in {build}, on {OS} ({ARCH}) with {cores} cores.
 
 | race | reads | stale | runs | failed runs | time |
 |---|--:|--:|--:|--:|--:|
@@ -67,7 +67,7 @@ For a single race, start them with `cargo xtask servers`, and end the command wi
         longest = grouped(total.longest_healthy_read_ms),
         most_loads = total.most_loads,
         version = env!("CARGO_PKG_VERSION"),
-        profile = if plan.is_debug { "debug" } else { "release" },
+        build = if plan.is_debug { "the debug build of `cargo xtask test`" } else { "a release build" },
         cores = std::thread::available_parallelism().map_or(1, NonZero::get),
         counts = lines(counts),
         promises = lines(|(Race { name, promise, how, .. }, _)| format!("| {name} | {promise} | {how} |\n")),
