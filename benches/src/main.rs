@@ -21,8 +21,6 @@ mod redis_server;
 mod rounds;
 mod rows;
 mod table;
-#[path = "../../examples/src/bin/airports/trace.rs"]
-mod trace;
 mod workload;
 mod zipf;
 

@@ -6,24 +6,15 @@ use foyer_memory::{
     Cache as Foyer, CacheBuilder, EvictionConfig, LfuConfig, LruConfig, S3FifoConfig, SieveConfig,
 };
 use hydracache::{CacheOptions, Eviction, HydraCache, cached};
+use traces::{OLTP, ORM, P3, Source, Trace, WEB};
 
 use crate::contestant::block_on;
 use crate::contestants::ours::runtime_with;
 use crate::number::{as_f64, median, whole};
 use crate::rounds::Effort;
 use crate::table::Section;
-use crate::trace::{OLTP, Source, Trace};
 use crate::workload::key;
 use crate::zipf;
-
-/// The disk requests of a workstation.
-const P3: Source = Source { name: "P3", compressed: include_bytes!("../../../examples/data/P3.lis.zst") };
-
-/// The database objects and the product pages of a web shop, from the cache2k traces.
-const ORM: Source =
-    Source { name: "orm-busy", compressed: include_bytes!("../../../examples/data/orm-busy.lis.zst") };
-const WEB: Source =
-    Source { name: "web07", compressed: include_bytes!("../../../examples/data/web07.lis.zst") };
 
 /// How often a trace is replayed through caches with TinyLFU. Their ratio depends on the random hash seed: in
 /// six runs of P3 with 262,144 entries, mini-moka had 62.5 to 63.9 percent.

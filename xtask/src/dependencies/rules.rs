@@ -24,6 +24,8 @@ const TEST_FUNCTION: &str = "tests/function";
 
 const SYSTEM_TESTS: &str = "tests/system";
 
+const TRACES: &str = "examples/data";
+
 /// The crates whose tests may use other fixtures than the tools. Those of plain `cargo test` must stay light.
 const USERS_OF_FIXTURES: &[(&str, &str)] = &[
     ("hydracache-runtime", TEST_FUNCTION),
@@ -72,8 +74,17 @@ const TABLE: &[Row] = &[
         ours: &["hydracache-db", "hydracache-runtime", TEST_TOOLS],
         optional: &["hydracache", "hydracache-cluster"],
     },
-    Row { folder: "examples", ours: USER_OF_DATABASES, optional: &["hydracache-cluster"] },
-    Row { folder: "benches", ours: USER_OF_ALL, optional: &[] },
+    Row { folder: TRACES, ours: &[], optional: &[] },
+    Row {
+        folder: "examples",
+        ours: &["hydracache", "hydracache-db", TRACES],
+        optional: &["hydracache-cluster"],
+    },
+    Row {
+        folder: "benches",
+        ours: &["hydracache", "hydracache-cluster", "hydracache-db", TRACES],
+        optional: &[],
+    },
     Row { folder: "xtask", ours: USER_OF_THE_FACADE, optional: &[] },
 ];
 

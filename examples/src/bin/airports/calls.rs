@@ -3,7 +3,7 @@
 use std::fmt::{self, Display, Formatter};
 use std::sync::Arc;
 
-use crate::trace::Trace;
+use traces::Trace;
 
 /// Search radii in kilometres.
 ///

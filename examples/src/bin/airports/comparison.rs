@@ -132,8 +132,9 @@ fn prefix(calibration: &Report, requests: usize, budget: Duration) -> usize {
 mod tests {
     use std::sync::{Arc, Mutex};
 
+    use traces::Trace;
+
     use super::*;
-    use crate::trace::Trace;
 
     fn calibration(elapsed: Duration) -> Report {
         Report { requests: 2_000, elapsed, p50: elapsed, p99: elapsed, queries: 2_000 }

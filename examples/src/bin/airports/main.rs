@@ -27,7 +27,8 @@ mod source;
 mod table;
 #[cfg(test)]
 mod testing;
-mod trace;
+#[cfg(test)]
+mod trace_tests;
 mod traffic;
 
 use std::fmt::{self, Display, Formatter};
@@ -112,7 +113,7 @@ async fn replay(airports: &Airports, plan: Plan) -> Result<(), Failure> {
 
 /// The calls of the trace.
 async fn calls(airports: &Airports) -> Result<Calls, Failure> {
-    let trace = trace::OLTP.read().map_err(Failure::new)?;
+    let trace = traces::OLTP.read().map_err(Failure::new)?;
     let codes = airports.codes().await.map_err(Failure::new)?;
     Calls::new(trace, codes).map_err(Failure::new)
 }

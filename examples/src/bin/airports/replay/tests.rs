@@ -1,7 +1,8 @@
 //! Tests of the replay with calls that count, take time or fail.
 
+use traces::Trace;
+
 use super::*;
-use crate::trace::Trace;
 
 fn calls(requests: u32) -> Calls {
     Calls::new(

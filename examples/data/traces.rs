@@ -1,6 +1,7 @@
-//! Decodes real traces of page requests. The benchmarks use this file too.
+//! Real traces of page requests, and their reader. `README.md` has their sources and licences.
 //!
-//! N. Megiddo, D. S. Modha, "ARC: A Self-Tuning, Low Overhead Replacement Cache", FAST 2003.
+//! `OLTP` and `P3` are from N. Megiddo, D. S. Modha, "ARC: A Self-Tuning, Low Overhead Replacement Cache",
+//! FAST 2003.
 
 use std::collections::HashMap;
 use std::fmt::{self, Display, Formatter};
@@ -10,29 +11,45 @@ use ruzstd::decoding::StreamingDecoder;
 
 /// A compressed trace, embedded into the program.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Source {
-    pub(crate) name: &'static str,
-    pub(crate) compressed: &'static [u8],
+pub struct Source {
+    /// The name for tables and errors.
+    pub name: &'static str,
+    compressed: &'static [u8],
 }
 
 /// 914,145 page requests of a real database.
-pub(crate) const OLTP: Source =
-    Source { name: "OLTP", compressed: include_bytes!("../../../data/OLTP.lis.zst") };
+pub const OLTP: Source = Source { name: "OLTP", compressed: include_bytes!("OLTP.lis.zst") };
+
+/// The disk requests of a workstation.
+pub const P3: Source = Source { name: "P3", compressed: include_bytes!("P3.lis.zst") };
+
+/// The database objects of a web shop, from the cache2k traces.
+pub const ORM: Source = Source { name: "orm-busy", compressed: include_bytes!("orm-busy.lis.zst") };
+
+/// The product pages of a web shop, from the cache2k traces.
+pub const WEB: Source = Source { name: "web07", compressed: include_bytes!("web07.lis.zst") };
 
 /// The decoded page requests.
 #[derive(Debug, PartialEq)]
-pub(crate) struct Trace {
+pub struct Trace {
     /// Page numbers in request order. Pages are numbered 0, 1, 2 … by first appearance.
-    pub(crate) requests: Vec<u32>,
+    pub requests: Vec<u32>,
     /// Number of distinct pages.
-    pub(crate) pages: u32,
+    pub pages: u32,
 }
 
 /// The reason why a trace cannot be decoded.
 #[derive(Debug, PartialEq)]
-pub(crate) enum TraceError {
+pub enum TraceError {
+    /// The compressed data is damaged.
     Compressed(String),
-    Line { line: usize, text: String },
+    /// A line does not consist of four numbers.
+    Line {
+        /// Counted from 1.
+        line: usize,
+        /// The whole line.
+        text: String,
+    },
 }
 
 impl Display for TraceError {
@@ -54,7 +71,7 @@ impl std::error::Error for TraceError {}
 
 impl Source {
     /// Decompresses and parses the trace.
-    pub(crate) fn read(&self) -> Result<Trace, TraceError> {
+    pub fn read(&self) -> Result<Trace, TraceError> {
         let damaged = |reason: &dyn Display| TraceError::Compressed(format!("{}: {reason}", self.name));
         let mut decoder = StreamingDecoder::new(self.compressed).map_err(|error| damaged(&error))?;
         let mut text = String::new();
@@ -64,7 +81,7 @@ impl Source {
 }
 
 /// Parses the text. Each line represents `count` requests for consecutive pages.
-fn parse(text: &str) -> Result<Trace, TraceError> {
+pub fn parse(text: &str) -> Result<Trace, TraceError> {
     let mut numbers = HashMap::new();
     let mut trace = Trace { requests: Vec::new(), pages: 0 };
     for (index, line) in text.lines().enumerate() {
@@ -88,30 +105,4 @@ fn request(line: &str) -> Option<(u64, u16)> {
     let count = fields.next()?.parse().ok()?;
     // The other two fields are not needed, but a line without them is truncated.
     (fields.count() == 2).then_some((u64::from(first), count))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn the_trace_has_914145_requests_for_186880_pages() {
-        let trace = OLTP.read().unwrap();
-        assert_eq!((trace.requests.len(), trace.pages), (914_145, 186_880));
-        assert_eq!(trace.requests.iter().max(), Some(&186_879));
-    }
-
-    #[test]
-    fn a_line_is_expanded_and_pages_are_numbered_by_first_appearance() {
-        let trace = parse("70 3 0 0\n9 1 0 1\n71 2 0 2\n").unwrap();
-        assert_eq!(trace, Trace { requests: vec![0, 1, 2, 3, 1, 2], pages: 4 });
-    }
-
-    #[test]
-    fn an_error_names_the_invalid_line() {
-        for line in ["7 x 0 0", "7 1 0", "", "7 1 0 0 0", "-7 1 0 0"] {
-            let error = parse(&format!("1 1 0 0\n{line}\n")).unwrap_err();
-            assert_eq!(error, TraceError::Line { line: 2, text: line.to_owned() });
-        }
-    }
 }
