@@ -12,29 +12,14 @@ fn forgetful(audit: &str) -> Command {
     service
 }
 
-/// Waits for each pattern in the text of the view, which must then be legible on a small and a large screen.
-pub(crate) async fn expect(browser: &Browser, picture: &str, patterns: &[&str]) {
-    for pattern in patterns {
-        browser.until(&format!("/{pattern}/.test(document.querySelector('main').innerText)")).await;
-    }
-    for width in [375, 1440] {
-        browser.resize(width, 900).await;
-        browser.keep_picture(&format!("{picture}-{width}")).await;
-        assert_eq!(browser.problems().await, Vec::<String>::new(), "{picture} at {width} pixels");
-    }
-}
-
 #[tokio::test]
 async fn a_sample_finds_the_write_without_an_attribute() {
     Browser::test_of(forgetful("10%"), async |browser| {
         browser.gather_traffic_for_picture().await;
         let verdict = r"[1-9]\d* of \S+ checked answers were stale";
-        expect(
-            browser,
-            "audit",
-            &[verdict, "airport:EGLL", "value.name", r"#\[invalidates\(Airports::airport"],
-        )
-        .await;
+        browser
+            .expect("audit", &[verdict, "airport:EGLL", "value.name", r"#\[invalidates\(Airports::airport"])
+            .await;
     })
     .await;
 }
@@ -43,12 +28,12 @@ async fn a_sample_finds_the_write_without_an_attribute() {
 async fn a_dry_run_says_what_would_have_happened() {
     Browser::test_of(forgetful("dry-run"), async |browser| {
         let verdict = r"[1-9]\S* of \S+ checked answers would have been stale";
-        expect(
-            browser,
-            "dry-run",
-            &[verdict, "would have saved [1-9]", "airport:EGLL", "New key", "Not checked so far"],
-        )
-        .await;
+        browser
+            .expect(
+                "dry-run",
+                &[verdict, "would have saved [1-9]", "airport:EGLL", "New key", "Not checked so far"],
+            )
+            .await;
     })
     .await;
 }
@@ -59,9 +44,9 @@ async fn a_nested_function_shows_what_it_reads_and_why_it_has_loaded() {
     service.arg("0");
     Browser::test_of(service, async |browser| {
         browser.show("functions/shop.shelf").await;
-        expect(browser, "nested-function", &[r"Reads\s+shop.price", r"Is read by\s+shop.page"]).await;
+        browser.expect("nested-function", &[r"Reads\s+shop.price", r"Is read by\s+shop.page"]).await;
         browser.show("explain/home").await;
-        expect(browser, "nested-explain", &["loaded again because .*price.*tea.* was invalidated"]).await;
+        browser.expect("nested-explain", &["loaded again because .*price.*tea.* was invalidated"]).await;
     })
     .await;
 }

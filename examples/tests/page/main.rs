@@ -7,9 +7,6 @@
 
 mod airports;
 mod audit;
-mod cluster;
-mod memoized;
-mod nginx;
 #[cfg(feature = "sandbox")]
 mod sandbox;
 mod writes;
@@ -17,7 +14,7 @@ mod writes;
 use std::time::Duration;
 
 use serde_json::json;
-use test_tools::{ports, speed};
+use test_tools::speed;
 
 const VIEWS: [&str; 6] =
     ["", "functions/airports.rank", "activity", "memory", "explain/country%3AUS", "explain/nobody%3A1"];
@@ -123,7 +120,7 @@ async fn a_cache_that_costs_time_says_so_and_namesakes_stay_apart() {
         browser.run(changed).await;
         let texts =
             [r"cost callers 1.2\ss more", r"10 writes waited 400\sms", r"−800\sms", "users::service::find"];
-        audit::expect(browser, "negative-saving", &texts).await;
+        browser.expect("negative-saving", &texts).await;
     })
     .await;
 }

@@ -166,9 +166,10 @@ impl Browser {
         }
     }
 
-    /// Clicks on the button, link or heading with this text.
+    /// Clicks on the button, link or heading with this text or `aria-label`.
     pub async fn click(&self, text: &str) {
-        let path = format!("//*[self::button or self::a][normalize-space()='{text}']");
+        let path =
+            format!("//*[self::button or self::a][normalize-space()='{text}' or @aria-label='{text}']");
         self.driver.query(By::XPath(path)).wait(TIMEOUT, PAUSE).first().await.unwrap().click().await.unwrap();
     }
 
@@ -192,6 +193,19 @@ impl Browser {
         let folder = program.ancestors().nth(3).unwrap().join("tmp/page");
         std::fs::create_dir_all(&folder).unwrap();
         self.driver.screenshot(&folder.join(format!("{name}.png"))).await.unwrap();
+    }
+
+    /// Waits for each pattern in the text of the view, which must then be legible on a small and a large
+    /// screen.
+    pub async fn expect(&self, picture: &str, patterns: &[&str]) {
+        for pattern in patterns {
+            self.until(&format!("/{pattern}/.test(document.querySelector('main').innerText)")).await;
+        }
+        for width in [375, 1440] {
+            self.resize(width, 900).await;
+            self.keep_picture(&format!("{picture}-{width}")).await;
+            assert_eq!(self.problems().await, Vec::<String>::new(), "{picture} at {width} pixels");
+        }
     }
 
     /// What a person could not read. See `checks.js`.

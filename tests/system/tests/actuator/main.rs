@@ -15,6 +15,8 @@ mod links;
 mod memoized;
 mod metrics;
 mod nested_and_audit;
+#[cfg(feature = "browser")]
+mod page;
 mod reasons;
 mod routes;
 mod samples;

@@ -5,8 +5,6 @@ use hydracache::actuator::{self, HydraCacheActuator};
 use test_fixtures::behind_proxy;
 use test_fixtures::browser::Browser;
 
-use crate::audit::expect;
-
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_page_names_a_node_that_is_cut_off() {
     let start = async || {
@@ -22,11 +20,11 @@ async fn the_page_names_a_node_that_is_cut_off() {
     };
     Browser::test_at(start, async |browser, (_, proxy)| {
         browser.show("cluster").await;
-        expect(browser, "cluster", &["Yes, all 3 do. 1 voter may fail"]).await;
+        browser.expect("cluster", &["Yes, all 3 do. 1 voter may fail"]).await;
         proxy.swallow();
-        expect(browser, "partition", &["cannot: orders-2. No more voters may fail", "Does not answer"]).await;
+        browser.expect("partition", &["cannot: orders-2. No more voters may fail", "Does not answer"]).await;
         browser.show("").await;
-        expect(browser, "partition-overview", &["orders-2 of orders does not answer"]).await;
+        browser.expect("partition-overview", &["orders-2 of orders does not answer"]).await;
     })
     .await;
 }

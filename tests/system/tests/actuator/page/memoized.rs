@@ -24,7 +24,10 @@ fn title(id: u64) -> String {
 
 const TOKEN: &str = "a long and random text";
 
-const ROWS: &str = "[...document.querySelectorAll('.memoized tbody tr')].map((row) => [...row.cells].map((cell) => cell.textContent))";
+/// The cells of the two functions above. Other tests of this program have memoized functions too.
+const ROWS: &str = "[...document.querySelectorAll('.memoized tbody tr')]
+    .map((row) => [...row.cells].map((cell) => cell.textContent))
+    .filter(([name]) => /::(fibonacci|slug)$/.test(name))";
 
 /// Returns the address of the page.
 async fn serve(routes: Router) -> String {
@@ -48,8 +51,9 @@ async fn assert_readable(browser: &Browser, picture: &str) {
     }
 }
 
-async fn clear_the_first_function(browser: &Browser) {
-    browser.click_until("Clear", "document.querySelector('dialog[open] input')").await;
+async fn clear_fibonacci(browser: &Browser) {
+    let button = concat!("Clear ", module_path!(), "::fibonacci");
+    browser.click_until(button, "document.querySelector('dialog[open] input')").await;
     browser.write("dialog input[name=token]", TOKEN).await;
     browser.click("Continue").await;
     browser.until("document.querySelector('dialog').innerText.includes('in this process only')").await;
@@ -75,7 +79,7 @@ async fn memoized_functions_are_listed_and_cleared() {
         ]);
         assert_eq!(browser.value(ROWS).await, rows);
         assert_readable(browser, "memoized").await;
-        clear_the_first_function(browser).await;
+        clear_fibonacci(browser).await;
         assert_eq!((fibonacci::stats().entries, slug::stats().entries), (0, 1));
 
         // A replica of an earlier release lacks the field.
@@ -87,7 +91,9 @@ async fn memoized_functions_are_listed_and_cleared() {
         // A program can have only memoized functions. The name of a trait method looks like markup.
         list["functions"] = json!([]);
         list["memoized"] = memoized;
-        list["memoized"][1]["name"] = json!("<A as B>::slug");
+        let mut functions = list["memoized"].as_array_mut().unwrap().iter_mut();
+        let found = functions.find(|function| function["name"] == concat!(module_path!(), "::slug"));
+        found.unwrap()["name"] = json!("<A as B>::slug");
         browser.visit(&serve_list(&list).await).await;
         assert_eq!(browser.value(ROWS).await[1], json!(["<A as B>::slug", "50.0%", "2", "2", "1", "1", "1"]));
         assert_readable(browser, "only-memoized").await;

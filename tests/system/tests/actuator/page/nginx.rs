@@ -9,6 +9,7 @@ use hydracache::actuator::{self, BearerToken, HydraCacheActuator};
 use hydracache::{HydraCache, Runtime, cached};
 use tempfile::TempDir;
 use test_fixtures::browser::Browser;
+use test_tools::ports;
 use test_tools::proxy::Proxy;
 use test_tools::wait::until;
 
@@ -78,7 +79,7 @@ impl Nginx {
         let back = Proxy::start().unwrap();
         back.set_target(Some(application.address));
         let folder = tempfile::tempdir().unwrap();
-        let address = crate::ports::free_address();
+        let address = ports::free_address();
         let settings =
             SETTINGS.replace("FRONT", &address.to_string()).replace("BACK", &back.address().to_string());
         fs::write(folder.path().join("nginx.conf"), settings).unwrap();

@@ -1,0 +1,6 @@
+//! The live page in a browser, for states that no example has. `examples/tests/page` has the other tests.
+
+#[cfg(feature = "cluster")]
+mod cluster;
+mod memoized;
+mod nginx;
