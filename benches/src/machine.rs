@@ -41,14 +41,15 @@ fn wait_for_low(mut load: impl FnMut() -> Option<f64>, mut pause: impl FnMut()) 
     Ok(())
 }
 
-/// One sentence with processor, system, compiler, date and load average.
+/// One sentence with processor, system, compiler, version, date and load average.
 pub(crate) fn description() -> String {
     let cores = thread::available_parallelism().map_or(1, usize::from);
     format!(
-        "{} with {cores} cores, {}, {}, {}{}.",
+        "{} with {cores} cores, {}, {}, HydraCache {}, {}{}.",
         cpu().unwrap_or_else(|| format!("a {ARCH} processor")),
         system().unwrap_or_else(|| OS.to_owned()),
         compiler().unwrap_or_else(|| "an unknown compiler".to_owned()),
+        env!("CARGO_PKG_VERSION"),
         today(),
         load().map_or_else(String::new, |load| format!("; load average at start: {load:.2}")),
     )
