@@ -86,6 +86,7 @@ macro_rules! tests_on {
             rows_read_in_a_tracked_transaction_are_cached_at_its_commit,
             the_outbox_contains_committed_invalidations,
             a_transaction_accepts_options,
+            no_cached_select_is_older_than_an_acknowledged_commit,
         }
     };
 }

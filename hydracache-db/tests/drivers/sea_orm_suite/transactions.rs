@@ -1,5 +1,8 @@
 //! Transactions with SeaORM.
 
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU32, Ordering};
+
 use hydracache_db::outbox::Dialect;
 use hydracache_db::sea_orm::{DbErrorKind, SeaOrmSelect, sea_orm};
 use sea_orm::ActiveValue::Set;
@@ -161,4 +164,43 @@ pub(crate) async fn a_transaction_accepts_options(place: Place) {
     tx.invalidates_row::<Users>(42);
     tx.commit().await.unwrap();
     assert_eq!(place.name().await, "Grace");
+}
+
+/// The race of `db_suite` reads with SQL, so it misses the keys and tags that `cached` derives.
+pub(crate) async fn no_cached_select_is_older_than_an_acknowledged_commit(place: Place) {
+    const ROUNDS: u32 = 60;
+    place.rename(42, "0").await;
+    let (place, acknowledged) = (Arc::new(place), Arc::new(AtomicU32::new(0)));
+    let readers: Vec<_> = (0..32)
+        .map(|reader| {
+            let (place, acknowledged) = (Arc::clone(&place), Arc::clone(&acknowledged));
+            tokio::spawn(async move {
+                loop {
+                    let before = acknowledged.load(Ordering::SeqCst);
+                    let name = if reader % 2 == 0 {
+                        place.name().await
+                    } else {
+                        let all = Users::find().cached(&place.cache).all(&place.db).await.unwrap();
+                        all.into_iter().find(|user| user.id == 42).unwrap().name
+                    };
+                    let read: u32 = name.parse().unwrap();
+                    assert!(read >= before, "{read} was read after {before} was acknowledged");
+                    if read == ROUNDS {
+                        return;
+                    }
+                    tokio::task::yield_now().await;
+                }
+            })
+        })
+        .collect();
+    for round in 1..=ROUNDS {
+        let mut tx = place.cache.begin(&place.db).await.unwrap();
+        Users::update(renamed(&round.to_string())).exec(&*tx).await.unwrap();
+        tx.invalidates_row::<Users>(42);
+        tx.commit().await.unwrap();
+        acknowledged.store(round, Ordering::SeqCst);
+    }
+    for reader in readers {
+        reader.await.unwrap();
+    }
 }
