@@ -1,4 +1,4 @@
-//! `RedisTier` on real servers: conformance, races with a staleness checker, and failures of the server.
+//! `RedisTier` and `RedisBus` on real servers: conformance, races with a staleness checker, and failures.
 //!
 //! `cargo xtask test` installs Redis, starts a server, and sets `HYDRACACHE_TEST_REDIS`. Tests that kill,
 //! freeze or restart a server start one of their own.
