@@ -65,6 +65,19 @@ impl Origin {
             None => Self::Thread(thread::current().id()),
         }
     }
+
+    /// Two threads without a runtime may work for one test, as the workers of tokio do.
+    pub(crate) fn may_be_same_test(&self, other: &Self) -> bool {
+        match (self, other) {
+            (Self::Thread(_), Self::Thread(_)) => true,
+            _ => self == other,
+        }
+    }
+
+    /// Whether its runtime is gone, so that the test cannot write any more.
+    pub(crate) fn has_ended(&self) -> bool {
+        matches!(self, Self::Runtime(runtime) if runtime.strong_count() == 0)
+    }
 }
 
 impl PartialEq for Origin {

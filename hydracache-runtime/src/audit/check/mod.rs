@@ -87,7 +87,7 @@ impl Checker for Auditor {
         let replay = replay_of(claim, *function, kept);
         let lacks_replay = self.repeats_calls() && replay.is_none() && !entry.stored.is_failure();
         if lacks_replay && let Some(function) = function {
-            self.record_without_replay(function.name());
+            self.record_without_replay(function.name(), Origin::of(TaskScope::current_runtime().as_ref()));
         }
         // For an entry that is made of others, a test needs `finished` to see which of them are newer.
         let has_parts = self.is_test() && entry.dependencies().is_some();

@@ -6,8 +6,8 @@ use std::collections::HashMap;
 use std::rc::Rc;
 use std::sync::{Arc, Mutex};
 
-use hydracache::audit::AuditCoverage;
-use hydracache::{cache_put, cached, cached_impl, invalidates};
+use hydracache::audit::{Audit, AuditCoverage};
+use hydracache::{HydraCache, cache_put, cached, cached_impl, invalidates};
 
 use super::{Source, report};
 
@@ -215,6 +215,31 @@ async fn the_coverage_names_each_kind_of_call_that_a_write_could_not_repeat() {
     assert!(!is_listed_as_skipped("repeated") && !is_listed_as_skipped("archive.after_write"));
     let summary = AuditCoverage::of_this_process().to_string();
     assert!(summary.contains("\n  not repeated after writes (derive `Clone` for `self`"), "{summary}");
+}
+
+#[hydracache::test(audit)]
+async fn the_write_of_another_test_lists_no_function_as_skipped() {
+    #[cached(name = "skipped.by_own_write")]
+    fn generic<T: hydracache::KeySegment>(_id: T) {}
+
+    generic(1);
+    // The other test may have a runtime, or only a thread.
+    hydracache::Runtime::isolated().scope(async { unrelated() }).await;
+    std::thread::spawn(unrelated).join().unwrap();
+    assert!(!is_listed_as_skipped("skipped.by_own_write"));
+    unrelated();
+    assert!(is_listed_as_skipped("skipped.by_own_write"));
+}
+
+#[test]
+fn without_a_runtime_a_write_on_another_thread_lists_the_function() {
+    #[cached(name = "skipped.on_other_thread", cache = cache, skip(cache))]
+    fn generic<T: hydracache::KeySegment>(cache: &HydraCache, _id: T) {}
+
+    let cache = HydraCache::local().audit(Audit::test()).build();
+    generic(&cache, 1);
+    std::thread::spawn(unrelated).join().unwrap();
+    assert!(is_listed_as_skipped("skipped.on_other_thread"));
 }
 
 #[hydracache::test(audit(after_writes = false))]
