@@ -114,13 +114,13 @@ impl Replica {
         match self {
             Self::ByHand(redis) => match call {
                 Call::Plain => {
-                    drop(black_box(redis.get_or_set(format!("title:{id}"), source.title(id)).await))
+                    drop(black_box(redis.get_or_set(format!("title:{id}"), source.title(id)).await));
                 }
                 Call::Entity => {
-                    drop(black_box(redis.get_or_set(format!("article:{id}"), source.article(id)).await))
+                    drop(black_box(redis.get_or_set(format!("article:{id}"), source.article(id)).await));
                 }
                 Call::List(rows) => {
-                    drop(black_box(redis.get_or_set(format!("list:{id}"), source.list(id, rows)).await))
+                    drop(black_box(redis.get_or_set(format!("list:{id}"), source.list(id, rows)).await));
                 }
                 Call::Write => redis.send(cmd("DEL").arg(format!("article:{id}"))).await,
             },
