@@ -32,6 +32,24 @@ fn the_handle_and_the_library_can_have_other_names() {
 }
 
 #[test]
+#[forbid(unused_imports)]
+fn the_path_of_the_crate_is_not_reported_as_an_unused_import() {
+    macro_rules! define {
+        ([] $function:item) => {
+            #[memoize(crate = ::hydracache_memoize)]
+            $function
+        };
+        ([$context:ident] $function:item) => {
+            #[memoize(crate = ::hydracache_memoize, context($context))]
+            $function
+        };
+    }
+    define! { [] fn double(n: u8) -> u8 { 2 * n } }
+    define! { [row] fn cell(row: &[u8], at: usize) -> u8 { row[at] } }
+    assert_eq!((double(2), cell(&[7], 0)), (4, 7));
+}
+
+#[test]
 fn a_macro_can_write_the_function() {
     macro_rules! define {
         ($name:ident($argument:ident: $ty:ty) -> $output:ty, $size:expr, $key:expr, $body:block) => {
