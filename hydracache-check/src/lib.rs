@@ -1,0 +1,1 @@
+//! A test that finds writes which do not invalidate a cached query.
