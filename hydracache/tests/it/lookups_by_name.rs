@@ -87,6 +87,19 @@ fn another_row_spares_an_id_that_is_none() {
 }
 
 #[test]
+fn an_argument_that_is_none_does_not_hide_the_name_in_another() {
+    #[allow(clippy::ref_option_ref, reason = "the handle borrows each argument")]
+    #[cached(tags = ["pilot:{name}", "pilot:{email}"])]
+    fn by_either(name: Option<&str>, email: Option<&str>) -> Option<Pilot> {
+        optional::uncached(name.or(email)?)
+    }
+
+    assert!(ends("pilot:7", || by_either(Some("ada"), None)));
+    assert!(ends("pilot:7", || by_either(None, Some("ada@example.org"))));
+    assert!(!ends("pilot:7", || (by_either(Some("8"), None), by_either(None, None))));
+}
+
+#[test]
 fn find_takes_a_shared_none_and_the_right_rows_end_it() {
     let patience = Duration::from_secs(60);
     let tier = InMemoryTier::new();
