@@ -9,7 +9,7 @@ use hydracache::LocalBuilder;
 use hydracache::prelude::*;
 use hydracache::testing::{InMemoryTier, ManualClock};
 
-use crate::support::{Desk, poll_once, runtime_over, settle};
+use crate::support::{Desk, Down, poll_once, runtime_over, settle};
 
 const PATIENCE: Duration = Duration::from_secs(60);
 const STALE: Duration = Duration::from_secs(61);
@@ -96,6 +96,31 @@ async fn a_blocking_call_does_not_wait_for_a_refresh_on_its_own_thread() {
     let began = std::time::Instant::now();
     runtime.default_cache().drain_blocking(PATIENCE).unwrap();
     assert!(began.elapsed() < PATIENCE);
+}
+
+#[tokio::test]
+async fn a_load_after_its_soft_timeout_is_waited_for_only_if_the_source_is_always_that_slow() {
+    #[cached(skip(desk), ttl = "1m", stale_on_error = "1h", soft_timeout = "1s")]
+    async fn price(desk: Desk) -> Result<(), Down> {
+        desk.load(&[]).await
+    }
+
+    for (usual_millis, is_waited_for) in [(10, false), (2_000, true)] {
+        let clock = ManualClock::new();
+        let runtime = runtime_over(HydraCache::local().clock(clock.clone()).build());
+        let desk = Desk::closed();
+        // The source answers the first call, and hangs in the second.
+        for (millis, answers) in [(usual_millis, 1), (1_000, 0)] {
+            clock.advance(STALE);
+            let mut call = pin!(runtime.scope(price(desk.clone())));
+            assert!(poll_once(&mut call).is_pending());
+            clock.advance(Duration::from_millis(millis));
+            desk.open(answers);
+            call.await.unwrap();
+        }
+        let mut drain = pin!(runtime.default_cache().drain(PATIENCE));
+        assert_eq!(poll_once(&mut drain).is_pending(), is_waited_for);
+    }
 }
 
 #[tokio::test]
