@@ -20,12 +20,16 @@ use ::sea_orm::{
 
 use crate::error::{DbError, Result};
 use crate::outbox::{Dialect, OutboxBatch};
-use crate::transaction::{BeginTransaction, DetachedCommit, DriverTransaction};
+use crate::transaction::{BeginTransaction, DetachedCommit, DriverTransaction, OutboxWriter, outbox_writer};
 
 impl BeginTransaction for &DatabaseConnection {
     type Transaction = DatabaseTransaction;
 
     const DETACHED_COMMIT: Option<DetachedCommit<DatabaseTransaction>> = DETACHED_COMMIT;
+
+    fn outbox_writer(&self) -> Option<OutboxWriter> {
+        Some(outbox_writer::<DatabaseConnection>((*self).clone()))
+    }
 
     async fn begin_transaction(self) -> Result<DatabaseTransaction> {
         self.begin().await.map_err(begin_error)
@@ -36,6 +40,10 @@ impl BeginTransaction for (&DatabaseConnection, TransactionOptions) {
     type Transaction = DatabaseTransaction;
 
     const DETACHED_COMMIT: Option<DetachedCommit<DatabaseTransaction>> = DETACHED_COMMIT;
+
+    fn outbox_writer(&self) -> Option<OutboxWriter> {
+        Some(outbox_writer::<DatabaseConnection>(self.0.clone()))
+    }
 
     async fn begin_transaction(self) -> Result<DatabaseTransaction> {
         let (connection, options) = self;

@@ -7,7 +7,7 @@ use ::sqlx::{
 use crate::boxed::BoxFuture;
 use crate::error::{Context, DbError, DbErrorKind, Result};
 use crate::outbox::{Dialect, OutboxBatch};
-use crate::transaction::{BeginTransaction, DetachedCommit, DriverTransaction};
+use crate::transaction::{BeginTransaction, DetachedCommit, DriverTransaction, OutboxWriter, outbox_writer};
 
 impl<DB> BeginTransaction for &Pool<DB>
 where
@@ -18,6 +18,10 @@ where
 
     const DETACHED_COMMIT: Option<DetachedCommit<Self::Transaction>> =
         Some(|transaction| Box::pin(DriverTransaction::commit(transaction)));
+
+    fn outbox_writer(&self) -> Option<OutboxWriter> {
+        Some(outbox_writer::<Pool<DB>>((*self).clone()))
+    }
 
     fn begin_transaction(self) -> impl Future<Output = Result<Transaction<'static, DB>>> + Send {
         let started = self.begin();

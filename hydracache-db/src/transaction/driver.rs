@@ -1,5 +1,9 @@
 //! What the driver modules implement for their transactions.
 
+use std::sync::Arc;
+
+use hydracache_runtime::{CacheResult, Error};
+
 use crate::boxed::BoxFuture;
 use crate::error::Result;
 use crate::outbox::OutboxBatch;
@@ -23,6 +27,12 @@ pub trait BeginTransaction: Send {
     #[doc(hidden)]
     const DETACHED_COMMIT: Option<DetachedCommit<Self::Transaction>> = None;
 
+    /// Writes the outbox in further transactions. Only a pool can do that.
+    #[doc(hidden)]
+    fn outbox_writer(&self) -> Option<OutboxWriter> {
+        None
+    }
+
     /// Starts the transaction.
     ///
     /// # Errors
@@ -31,6 +41,28 @@ pub trait BeginTransaction: Send {
     /// another transaction: the commit of a nested one commits nothing, and nobody here would see the commit
     /// of the outer one.
     fn begin_transaction(self) -> impl Future<Output = Result<Self::Transaction>> + Send;
+}
+
+/// Commits some outbox rows in their own transaction.
+pub(crate) type OutboxWriter = Arc<dyn Fn(OutboxBatch) -> BoxFuture<'static, CacheResult<()>> + Send + Sync>;
+
+pub(crate) fn outbox_writer<P>(pool: P) -> OutboxWriter
+where
+    P: Clone + Send + Sync + 'static,
+    for<'p> &'p P: BeginTransaction,
+{
+    Arc::new(move |batch| {
+        let pool = pool.clone();
+        Box::pin(
+            async move { commit_rows(&pool, batch).await.map_err(|error| Error::Backend(error.to_string())) },
+        )
+    })
+}
+
+async fn commit_rows<B: BeginTransaction>(on: B, batch: OutboxBatch) -> Result<()> {
+    let mut transaction = on.begin_transaction().await?;
+    transaction.write_outbox(batch).await?;
+    transaction.commit().await
 }
 
 /// A commit that owns its transaction.

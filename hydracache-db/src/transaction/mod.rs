@@ -22,8 +22,10 @@ use commit::PendingCommit;
 #[cfg(feature = "diesel")]
 pub(crate) use commit::block_for_other_processes;
 pub(crate) use commit::wait_for_other_processes;
-pub(crate) use driver::DetachedCommit;
+#[cfg(any(feature = "sqlx", feature = "sea-orm"))]
+pub(crate) use driver::outbox_writer;
 pub use driver::{BeginTransaction, DriverTransaction};
+pub(crate) use driver::{DetachedCommit, OutboxWriter};
 pub(crate) use early_commit::PROBE;
 pub use invalidations::Invalidations;
 use invalidations::invalidates_methods;
@@ -50,6 +52,7 @@ pub struct DbTransaction<X> {
     transaction: Box<X>,
     fills: Fills,
     detached_commit: Option<DetachedCommit<X>>,
+    outbox_writer: Option<OutboxWriter>,
     /// `Unpin` follows `X`, so that the box is no promise.
     unboxed: PhantomData<X>,
 }
@@ -65,6 +68,7 @@ impl DbCache {
     pub async fn begin<B: BeginTransaction>(&self, on: B) -> Result<DbTransaction<B::Transaction>> {
         // Taken before the transaction can have a snapshot: what it reads is cached as of this moment.
         let since = read_stamp(self.cache());
+        let outbox_writer = if self.notifier().is_some() { on.outbox_writer() } else { None };
         let transaction = Box::new(on.begin_transaction().await?);
         let invalidations = Invalidations::new(self, transaction.may_commit_early());
         Ok(DbTransaction {
@@ -73,6 +77,7 @@ impl DbCache {
             transaction,
             fills: Fills { cache: self.cache().clone(), since, list: Vec::new() },
             detached_commit: B::DETACHED_COMMIT,
+            outbox_writer,
             unboxed: PhantomData,
         })
     }
@@ -147,6 +152,10 @@ impl<X: DriverTransaction> DbTransaction<X> {
     }
 
     async fn write_outbox(&mut self) -> Result<()> {
+        let list = &self.invalidations.list;
+        if list.has_running_write() {
+            outside::write_late_targets(list, self.invalidations.db(), self.outbox_writer.take());
+        }
         let batch = self.invalidations.outbox_batch();
         if batch.is_empty() { Ok(()) } else { self.transaction.write_outbox(batch).await }
     }

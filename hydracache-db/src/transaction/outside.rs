@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
-use hydracache_runtime::Error;
+use hydracache_runtime::CommitList;
+use hydracache_runtime::db_support::{ProblemKind, problems_of, publish_too, report};
 
-use super::driver::{BeginTransaction, DriverTransaction};
+use super::driver::{BeginTransaction, OutboxWriter, outbox_writer};
 use crate::cache::DbCache;
-use crate::error::Result;
 use crate::outbox::{OutboxBatch, OutboxRecord};
 
 impl DbCache {
@@ -33,19 +33,28 @@ impl DbCache {
         P: Clone + Send + Sync + 'static,
         for<'p> &'p P: BeginTransaction,
     {
-        let (db, pool) = (self.with_outbox(), pool.clone());
+        let db = self.with_outbox();
         let notifier = db.shared_notifier().expect("it was just set");
-        db.publishing(Arc::new(move |list| {
-            let (pool, batch) = (pool.clone(), OutboxBatch::new(OutboxRecord::of_list(&list), &notifier));
-            Box::pin(
-                async move { write(&pool, batch).await.map_err(|error| Error::Backend(error.to_string())) },
-            )
-        }))
+        let write = outbox_writer::<P>(pool.clone());
+        db.publishing(Arc::new(move |list| write(OutboxBatch::new(OutboxRecord::of_list(&list), &notifier))))
     }
 }
 
-async fn write<B: BeginTransaction>(on: B, batch: OutboxBatch) -> Result<()> {
-    let mut transaction = on.begin_transaction().await?;
-    transaction.write_outbox(batch).await?;
-    transaction.commit().await
+/// For a transaction that is committed inside a write. The targets from the write's result come too late for
+/// that commit, so `writer` gives them their own.
+pub(super) fn write_late_targets(list: &CommitList, db: &DbCache, writer: Option<OutboxWriter>) {
+    let Some(notifier) = db.shared_notifier() else { return };
+    let cache = db.cache().clone();
+    list.set_late_outbox(move |late, place, applied| {
+        let Some(write) = &writer else {
+            report!(
+                problems_of(&cache),
+                ProblemKind::MissedOutbox,
+                &place.to_string(),
+                "the write at {place} has committed on a borrowed connection before it had its result"
+            );
+            return applied;
+        };
+        publish_too(&cache, applied, write(OutboxBatch::new(OutboxRecord::of_list(&late), &notifier)))
+    });
 }

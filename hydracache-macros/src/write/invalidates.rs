@@ -1,6 +1,7 @@
 //! The arguments of `#[invalidates]`: cached functions and tags to invalidate, and the conditions for that.
 
 use proc_macro2::{Span, TokenStream};
+use quote::ToTokens;
 use syn::parse::ParseStream;
 use syn::{Expr, ExprClosure, Ident, Path, Token};
 
@@ -14,9 +15,9 @@ use crate::cached::signature::Signature;
 use crate::diagnostics::Errors;
 use crate::parsing::options::{Accepted, Given, OptionName, read_list};
 use crate::parsing::shared_options::{Cache, Returns, read_crate};
-use crate::parsing::target::Target;
+use crate::parsing::target::{Target, mentions_result};
 use crate::parsing::types::is_transaction;
-use crate::parsing::values::read_closure;
+use crate::parsing::values::{mentions, read_closure};
 
 const ACCEPTED: Accepted = Accepted {
     attribute: "#[invalidates]",
@@ -125,6 +126,18 @@ impl Invalidates {
         self.tags.iter().filter(|tag| tag.needs_result()).chain(self.late_rows().flat_map(|rows| &rows.tags))
     }
 
+    /// Whether a target is known only after the body has run.
+    pub(super) fn has_late_targets(&self) -> bool {
+        self.late_targets().next().is_some() || self.late_tags().next().is_some()
+    }
+
+    /// Whether the cache of the tags depends on the result, or on a row of a loop.
+    pub(super) fn has_late_cache(&self) -> bool {
+        let Some(Cache::Expr(cache)) = &self.cache else { return false };
+        let mut variables = self.rows.iter().flat_map(Rows::variables);
+        mentions_result(cache) || variables.any(|name| mentions(&cache.to_token_stream(), &name.to_string()))
+    }
+
     fn late_rows(&self) -> impl Iterator<Item = &Rows> {
         self.rows.iter().filter(|rows| rows.needs_result())
     }
@@ -147,7 +160,7 @@ impl Invalidates {
                 )
             });
         }
-        let needs_result = self.late_targets().next().is_some() || self.late_tags().next().is_some();
+        let needs_result = self.has_late_targets();
         if let (Some(span), At::Before, true) = (self.at_span, self.at, needs_result || self.when.is_some()) {
             errors.at(
                 span,

@@ -36,6 +36,14 @@ impl Tag {
         }
     }
 
+    /// `user:?` for `user:{result.id}`: the tag of a row that does not exist. It invalidates what the tag of
+    /// every user would, and nothing else. `None` if no such start is known.
+    pub(super) fn of_any_result(&self) -> Option<String> {
+        let Self::Template { written, .. } = self else { return None };
+        let (start, _) = written.split_once('{')?;
+        if start.is_empty() { None } else { Some(format!("{start}?")) }
+    }
+
     /// The code of a tag that is no template.
     pub(crate) fn expression(&self) -> Option<&Expr> {
         match self {

@@ -146,7 +146,7 @@ async fn a_write_that_panicked_or_was_dropped_is_invalidated_at_the_commit() {
 #[invalidates(get(*result), tags = ["at_commit.row:{result}"], all(total), at = commit(tx))]
 async fn create(tx: &mut Tx, id: u64) -> Result<u64, Refused> {
     let created = tx.run(id)?;
-    assert_eq!(tx.list.len(), 1, "keys that do not depend on the result are already in the list");
+    assert_eq!(tx.list.len(), 3, "keys that do not depend on the result are already in the list");
     Ok(created)
 }
 
@@ -156,9 +156,9 @@ async fn keys_that_depend_on_the_result_are_added_after_the_body() {
         fill().await;
         let mut tx = Tx::default();
         assert_eq!(create(&mut tx, 0).await, Err(Refused));
-        assert_eq!(tx.list.len(), 1);
+        assert_eq!(tx.list.len(), 3, "`all(total)`, and the tag of an unknown row in both caches");
         create(&mut tx, 3).await.unwrap();
-        assert_eq!((cached(), tx.list.len()), (vec![true; 5], 4));
+        assert_eq!((cached(), tx.list.len()), (vec![true; 5], 6));
         tx.commit().await;
         assert_eq!(cached(), [true, true, true, false, false]);
     })

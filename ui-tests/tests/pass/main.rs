@@ -16,6 +16,7 @@
 )]
 
 pub mod all_keys;
+pub mod allowed_lints;
 pub mod attributes_of_the_function;
 pub mod cacheable;
 pub mod caches;
@@ -109,6 +110,7 @@ pub mod invalidates {
     pub mod methods;
     pub mod shapes_of_functions;
     pub mod targets_and_tags;
+    pub mod targets_behind_locks;
     pub mod targets_of_all_kinds;
     pub mod targets_outside_statics;
 }

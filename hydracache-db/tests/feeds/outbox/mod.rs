@@ -8,6 +8,7 @@ mod functions;
 mod mysql;
 mod pressure;
 mod relay;
+mod results;
 use crate::servers;
 mod upgrade;
 mod writes;

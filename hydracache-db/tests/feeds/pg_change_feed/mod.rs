@@ -4,6 +4,7 @@
 mod audit;
 mod changed_columns;
 mod delivery;
+mod failed_writes;
 mod flushes;
 mod history;
 mod ignored_columns;

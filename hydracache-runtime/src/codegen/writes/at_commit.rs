@@ -1,11 +1,17 @@
 //! `#[invalidates(.., at = commit(tx))]`: invalidations that wait for the commit of a transaction.
 
 use std::mem;
-use std::panic::Location;
+use std::panic::{AssertUnwindSafe, Location, catch_unwind};
+use std::sync::Arc;
 
-use crate::audit::process;
+use super::published::Published;
+use super::write_body::WriteTargets;
+use crate::audit::{OpenWrite, process};
 use crate::cache::commit_list::{AtCommit, CommitList};
 use crate::cache::pending_invalidation::PendingInvalidation;
+use crate::cache::running_write::{Outcome, RunningWrite};
+use crate::functions::descriptors::call_site::CallSite;
+use crate::invalidation::receipt::WriteReceipt;
 
 /// The commit list of a transaction.
 pub fn commit_list<T: AtCommit + ?Sized>(transaction: &T) -> &CommitList {
@@ -20,6 +26,10 @@ pub fn commit_list<T: AtCommit + ?Sized>(transaction: &T) -> &CommitList {
 pub struct CommitGuard {
     list: CommitList,
     held: Vec<PendingInvalidation>,
+    /// `None` if the write has nothing more to add.
+    running: Option<Arc<RunningWrite>>,
+    /// Keeps the audit from blaming a value between a commit in the body and the end of the write.
+    audited: Option<(OpenWrite, WriteTargets)>,
     /// The attribute, for operators.
     place: &'static Location<'static>,
 }
@@ -29,39 +39,117 @@ impl CommitGuard {
     /// commit.
     #[track_caller]
     pub fn adding(list: &CommitList, pending: impl IntoIterator<Item = PendingInvalidation>) -> Self {
-        let place = Location::caller();
-        process::record_write(place);
+        let guard = Self::holding(list, []);
         for pending in pending {
-            list.add_pending(pending, place);
+            list.add_pending(pending, guard.place);
         }
-        Self { list: list.clone(), held: Vec::new(), place }
+        guard
     }
 
     /// For invalidations that depend on the outcome of the write. They are added when it is known.
     #[track_caller]
     pub fn holding(list: &CommitList, pending: impl IntoIterator<Item = PendingInvalidation>) -> Self {
-        process::record_write(Location::caller());
-        Self { list: list.clone(), held: Vec::from_iter(pending), place: Location::caller() }
+        let place = Location::caller();
+        process::record_write(place);
+        Self { list: list.clone(), held: Vec::from_iter(pending), running: None, audited: None, place }
     }
 
-    /// Nothing was written: adds nothing.
+    /// For a write that uses its result, in `when` or in a target. `functions` and `tags` are as in
+    /// [`Guard::targets`](super::invalidates::Guard::targets).
+    pub fn until_result(
+        mut self,
+        mut of_any_result: Vec<PendingInvalidation>,
+        functions: &[&'static CallSite],
+        tags: &[&'static str],
+    ) -> Self {
+        if process::is_used() {
+            let open = PendingInvalidation::open(&self.held, self.place);
+            let late = WriteTargets::new([].iter(), functions, tags);
+            late.show_to_audit(&open);
+            self.audited = Some((open, late));
+        }
+        of_any_result.extend_from_slice(&self.held);
+        let running = RunningWrite::new(of_any_result, self.place);
+        self.list.begin_write(&running);
+        self.running = Some(running);
+        self
+    }
+
+    /// Adds nothing more.
     pub fn defuse(mut self) {
-        self.held.clear();
+        if let Some(running) = self.running.take() {
+            self.list.end_write(&running);
+        }
+    }
+
+    /// After an error. The function may have written before, and the transaction may still be committed.
+    pub fn fail(mut self) -> AfterCommit {
+        self.give_up()
     }
 
     /// Adds all invalidations after the write, with those that are known only now.
-    pub fn add(mut self, more: impl IntoIterator<Item = PendingInvalidation>) {
-        let held = mem::take(&mut self.held);
-        for pending in held.into_iter().chain(more) {
-            self.list.add_pending(pending, self.place);
-        }
+    pub fn add(mut self, of_result: impl IntoIterator<Item = PendingInvalidation>) -> AfterCommit {
+        self.succeed(&Vec::from_iter(of_result))
+    }
+
+    fn succeed(&mut self, of_result: &[PendingInvalidation]) -> AfterCommit {
+        let Some(running) = self.running.take() else { return AfterCommit(None) };
+        let mut all = mem::take(&mut self.held);
+        all.extend_from_slice(of_result);
+        let Some(applied) = self.finish(&running, &all) else { return AfterCommit(None) };
+        // The outbox has had the other targets since the commit.
+        AfterCommit(Some(self.list.write_late_outbox(of_result, self.place, applied)))
+    }
+
+    fn give_up(&mut self) -> AfterCommit {
+        let Some(running) = self.running.take() else { return AfterCommit(None) };
+        AfterCommit(self.finish(&running, &running.without_result))
+    }
+
+    /// Adds the targets to the list. If the body has committed, also invalidates them now.
+    fn finish(&self, running: &Arc<RunningWrite>, targets: &[PendingInvalidation]) -> Option<WriteReceipt> {
+        // Even after a commit, because the body may have begun another transaction with the same list.
+        self.list.add_all(targets, self.place);
+        self.list.end_write(running);
+        let commit = match running.outcome() {
+            Outcome::Open | Outcome::RolledBack => return None,
+            Outcome::Committed => CommitList::commit,
+            Outcome::InDoubt => CommitList::commit_in_doubt,
+        };
+        let missed = CommitList::new();
+        missed.add_all(targets, self.place);
+        Some(commit(&missed))
     }
 }
 
 impl Drop for CommitGuard {
     fn drop(&mut self) {
-        for pending in self.held.drain(..) {
-            self.list.add_pending(pending, self.place);
+        // The body may be unwinding, and a second panic would abort the process.
+        match catch_unwind(AssertUnwindSafe(|| self.give_up())) {
+            Ok(AfterCommit(Some(applied))) => applied.fire(),
+            Ok(AfterCommit(None)) => {}
+            Err(_) => tracing::error!("the invalidation after a write panicked"),
+        }
+    }
+}
+
+/// The invalidations of a write whose body has committed. Any other write has nothing to wait for.
+#[derive(Debug)]
+#[must_use = "wait for it"]
+pub struct AfterCommit(Option<WriteReceipt>);
+
+impl AfterCommit {
+    /// Waits for other processes.
+    pub async fn wait(self) {
+        if let Some(applied) = self.0 {
+            Published(applied).wait().await;
+        }
+    }
+
+    /// Like `wait`, where the function cannot await.
+    pub fn wait_blocking(self) {
+        if let Some(applied) = self.0 {
+            Published(applied).wait_blocking();
         }
     }
 }

@@ -8,7 +8,6 @@ use super::stack::{Part, Stack};
 use super::write_body::WriteTargets;
 use crate::audit::OpenWrite;
 use crate::base::error::{Error, ErrorKind};
-use crate::base::sync::Arc;
 use crate::cache::HydraCache;
 use crate::cache::pending_invalidation::PendingInvalidation;
 use crate::codegen::connection::transaction::{Connections, TransactionState};
@@ -48,6 +47,8 @@ pub fn pending_tag(choice: CacheChoice, cache: Option<&HydraCache>, tag: &Tag) -
 #[must_use = "it invalidates when it is dropped"]
 pub struct Guard {
     pending: Vec<PendingInvalidation>,
+    /// Replaces the targets that use the result, if the write ends without one.
+    of_any_result: Vec<PendingInvalidation>,
     pub(in crate::codegen) connections: Connections,
     /// The attribute, for operators.
     place: &'static Location<'static>,
@@ -62,7 +63,20 @@ impl Guard {
         let pending = Vec::from_iter(pending);
         let place = Location::caller();
         let open = PendingInvalidation::open(&pending, place);
-        Self { pending, connections: Connections::default(), place, open, stack: Stack::default() }
+        Self {
+            pending,
+            of_any_result: Vec::new(),
+            connections: Connections::default(),
+            place,
+            open,
+            stack: Stack::default(),
+        }
+    }
+
+    /// For a write with tags that use its result: what every result would invalidate.
+    pub fn until_result(mut self, of_any_result: Vec<PendingInvalidation>) -> Self {
+        self.of_any_result = of_any_result;
+        self
     }
 
     /// For a function with several write attributes.
@@ -87,11 +101,10 @@ impl Guard {
     pub fn targets(&self, functions: &[&'static CallSite], tags: &[&'static str]) -> WriteTargets {
         let targets =
             WriteTargets::new(self.pending.iter().flat_map(PendingInvalidation::each), functions, tags);
-        // The audit has known the other targets since `new`. It must not blame a value that these will end.
+        // The audit has known the other targets since `new`.
         let has_late_targets = !functions.is_empty() || !tags.is_empty();
         if has_late_targets {
-            let caches = || Runtime::current().caches().map(|cache| Arc::downgrade(&cache.engine)).collect();
-            self.open.add(|| (targets.write(), caches()));
+            targets.show_to_audit(&self.open);
         }
         self.stack.show_in(&targets.write());
         targets
@@ -100,6 +113,7 @@ impl Guard {
     /// The write did not happen: invalidates nothing.
     pub fn defuse(mut self) {
         self.pending.clear();
+        self.of_any_result.clear();
     }
 
     /// Invalidates nothing, like `defuse`. The result waits for the invalidations of inner attributes.
@@ -109,9 +123,8 @@ impl Guard {
     }
 
     /// Invalidates after an error, and again later: it may be a timeout of a write that continues.
-    pub fn fail(self) -> Published {
-        self.mark_in_doubt(InDoubtWrite::Failed);
-        self.apply([])
+    pub fn fail(mut self) -> Published {
+        Published(self.give_up(InDoubtWrite::Failed))
     }
 
     /// Invalidates after the write, with the invalidations that are known only now. The result waits for
@@ -133,7 +146,29 @@ impl Guard {
         Part::Invalidations { all, place: self.place, _open: mem::take(&mut self.open) }
     }
 
+    /// Ends a write that has no result.
+    fn give_up(&mut self, doubt: InDoubtWrite) -> WriteReceipt {
+        self.mark_in_doubt(doubt);
+        let parts = [self.take_part(), self.take_part_of_any_result(doubt)];
+        self.stack.finish(parts)
+    }
+
+    /// Unlike [`take_part`](Self::take_part), this reports no open transaction: the write that commits cannot
+    /// be expected to list these targets.
+    fn take_part_of_any_result(&mut self, doubt: InDoubtWrite) -> Part {
+        let mut all = mem::take(&mut self.of_any_result);
+        for pending in &all {
+            pending.mark_in_doubt(doubt);
+            self.connections.add_to_commits(pending, self.place);
+        }
+        if !self.connections.may_be_visible() {
+            all.clear();
+        }
+        Part::Invalidations { all, place: self.place, _open: OpenWrite::default() }
+    }
+
     fn finish(&mut self) -> WriteReceipt {
+        self.of_any_result.clear();
         let part = self.take_part();
         self.stack.finish(Some(part))
     }
@@ -141,12 +176,11 @@ impl Guard {
 
 impl Drop for Guard {
     fn drop(&mut self) {
-        if self.pending.is_empty() {
+        if self.pending.is_empty() && self.of_any_result.is_empty() {
             return;
         }
-        self.mark_in_doubt(InDoubtWrite::of_drop());
         // The body may be unwinding, and a second panic would abort the process.
-        if catch_unwind(AssertUnwindSafe(|| self.finish().fire())).is_err() {
+        if catch_unwind(AssertUnwindSafe(|| self.give_up(InDoubtWrite::of_drop()).fire())).is_err() {
             tracing::error!(target: LOG_TARGET, "the invalidation after a write panicked");
         }
     }

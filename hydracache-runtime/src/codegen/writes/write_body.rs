@@ -5,9 +5,11 @@ use std::task::{Context, Poll, ready};
 
 use futures_util::future::BoxFuture;
 
+use crate::audit::OpenWrite;
 use crate::base::sync::{Arc, PlainMutex, block_on};
 use crate::codegen::{CallSite, Confirmations};
 use crate::engine::{Frame, Target, Write};
+use crate::functions::runtime::Runtime;
 use crate::invalidation::CacheInvalidation;
 use crate::key::without_version;
 
@@ -63,6 +65,12 @@ impl WriteTargets {
 
     pub(in crate::codegen) fn write(&self) -> Arc<Write> {
         Arc::clone(&self.write)
+    }
+
+    /// Keeps the audit from blaming a value that these targets will invalidate, in any cache.
+    pub(super) fn show_to_audit(&self, open: &OpenWrite) {
+        let caches = || Runtime::current().caches().map(|cache| Arc::downgrade(&cache.engine)).collect();
+        open.add(|| (self.write(), caches()));
     }
 
     /// Call it before the body runs.

@@ -94,6 +94,9 @@ cured_by_options! {
     zero_ttl in local(), (ttl = Duration::ZERO) => (ttl = SECOND)
         fn call() -> u8 { 1 }
         async |_| call().await;
+    zero_from_closure in local(), (ttl = |left| SECOND * *left) => (ttl = |left| SECOND * *left, unless = |left| *left == 0)
+        fn call() -> u32 { 0 }
+        async |_| call().await;
     too_large in local().max_bytes(1 << 20), (weight = |_| 2 << 20) => (weight = |_| 2 << 10)
         fn call() -> u8 { 1 }
         async |_| call().await;
@@ -138,6 +141,23 @@ cured_by_options! {
     inner_values in on_tier(InMemoryTier::new()), () => (independent, ttl = "1h")
         fn call() -> u8 { never_stored(); 1 }
         async |_| call().await;
+}
+
+pub(crate) async fn refused_insert(cured: bool) -> Runtime {
+    #[invalidates(tags = ["folder:{result}"])]
+    fn insert() -> Result<u64, &'static str> {
+        Err("duplicate key")
+    }
+    #[invalidates(tags = ["folder:{result}"], at = "after_ok")]
+    fn insert_after_ok() -> Result<u64, &'static str> {
+        Err("duplicate key")
+    }
+    #[cached(tags = ["folder:*"])]
+    fn folders(cured: bool) -> bool {
+        let inbox = if cured { insert_after_ok() } else { insert() };
+        inbox.is_ok()
+    }
+    rounds(local(), async |_| folders(cured)).await
 }
 
 pub(crate) async fn invalidates_itself(cured: bool) -> Runtime {

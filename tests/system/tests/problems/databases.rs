@@ -1,10 +1,10 @@
 //! Mistakes with connections, queries and feeds.
 
 use hydracache::prelude::*;
-use hydracache_db::DbCache;
 use hydracache_db::outbox::{self, OutboxFollower, OutboxRelay};
 use hydracache_db::postgres::{Triggers, triggers};
 use hydracache_db::sqlite::SqliteFeed;
+use hydracache_db::{DbCache, DbTransaction};
 use sqlx::sqlite::SqliteConnectOptions;
 use sqlx::{Connection as _, Executor as _, SqliteConnection, SqliteExecutor, SqlitePool};
 pub(crate) use test_tools::servers::postgres;
@@ -63,6 +63,30 @@ pub(crate) async fn open_transaction(cured: bool) -> Runtime {
         commits().await;
     } else {
         write_in_a_transaction().await;
+    }
+    runtime
+}
+
+pub(crate) async fn missed_outbox(cured: bool) -> Runtime {
+    #[cached]
+    fn label(id: u64) -> u64 {
+        id
+    }
+    #[invalidates(label(*result), at = commit(tx))]
+    async fn insert(tx: DbTransaction<sqlx::Transaction<'_, sqlx::Sqlite>>) -> u64 {
+        tx.commit().await.unwrap();
+        7
+    }
+
+    let runtime = installed(local());
+    let db = DbCache::new(runtime.default_cache().clone(), "db").with_outbox();
+    let pool = pool().await;
+    let mut connection = pool.acquire().await.unwrap();
+    label(7);
+    if cured {
+        insert(db.begin(&pool).await.unwrap()).await;
+    } else {
+        insert(db.begin(&mut *connection).await.unwrap()).await;
     }
     runtime
 }

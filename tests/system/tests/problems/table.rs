@@ -63,6 +63,7 @@ rows! {
     DroppedFollower, dropped_follower, OldValues, "call `stop`", databases::dropped_follower;
     MissingTriggers, missing_triggers, OldValues, "enable trigger user", databases::missing_triggers;
     HiddenOutbox, hidden_outbox, OldValues, "create policy", databases::hidden_outbox;
+    MissedOutbox, missed_outbox, OldValues, "on the pool", databases::missed_outbox;
     FeedMissesTag, feed_misses_tag, OldValues, "with_tag(", databases::feed_misses_tag;
     FeedMissesFunction, feed_misses_function, OldValues, "`verse:*`", databases::feed_misses_function;
 
@@ -85,11 +86,13 @@ rows! {
 
     Bypassed, bypassed, Loads, "the options", calls::zero_ttl;
     NotStored, not_stored, Loads, "smaller parts", calls::too_large;
+    NotStoredByTtl, not_stored, Loads, "`unless`", calls::zero_from_closure;
     NoWeight, no_weight, Loads, "`weight = ", calls::no_weight;
     ExpiresWhileLoading, expires_while_loading, Loads, "a longer time to live", calls::short_ttl;
     ExpiresWhileLoading, expires_while_loading, Loads, "`stale_while_revalidate`", calls::no_stale_window;
     InvalidatesItself, invalidates_itself, Loads, "`untracked(..)`", calls::invalidates_itself;
     InvalidatesItself, invalidates_itself, Loads, "`#[hydracache(untracked)]`", rows::loader_saves_inner_row;
+    InvalidatesItself, invalidates_itself, Loads, "`at = \"after_ok\"`", calls::refused_insert;
     LargeRecursion, large_recursion, Loads, "\"unlimited\"", calls::large_recursion;
     LostContext, lost_context, Loads, "`carry_context`", calls::lost_context;
     LostLoad, lost_load, Loads, "`adopt = \"clone\"`", calls::lost_load;

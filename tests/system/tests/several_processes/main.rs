@@ -11,8 +11,10 @@ mod frozen;
 mod gauges;
 mod incidents;
 mod kinds_of_values;
+mod lambda;
 mod nested;
 mod replicas;
+mod without_result;
 
 use std::sync::Arc;
 

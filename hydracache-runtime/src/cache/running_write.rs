@@ -1,0 +1,53 @@
+//! A write with `at = commit(tx)` that learns its targets from its result.
+//!
+//! Its body may commit the transaction. The commit then comes before the targets, so the write must
+//! invalidate them itself.
+
+use std::fmt;
+use std::panic::Location;
+use std::sync::Arc;
+
+use crate::base::sync::PlainMutex;
+use crate::cache::pending_invalidation::PendingInvalidation;
+
+/// What has become of the transaction since the write began. A list can serve several transactions, and
+/// then the greatest outcome counts.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Outcome {
+    Open,
+    RolledBack,
+    Committed,
+    InDoubt,
+}
+
+/// Shared by the write and its commit list.
+pub(crate) struct RunningWrite {
+    /// What the write invalidates if it never gets a result.
+    pub(crate) without_result: Vec<PendingInvalidation>,
+    pub(crate) place: &'static Location<'static>,
+    outcome: PlainMutex<Outcome>,
+}
+
+impl RunningWrite {
+    pub(crate) fn new(
+        without_result: Vec<PendingInvalidation>,
+        place: &'static Location<'static>,
+    ) -> Arc<Self> {
+        Arc::new(Self { without_result, place, outcome: PlainMutex::new(Outcome::Open) })
+    }
+
+    pub(crate) fn outcome(&self) -> Outcome {
+        *self.outcome.lock()
+    }
+
+    pub(crate) fn record(&self, outcome: Outcome) {
+        let mut known = self.outcome.lock();
+        *known = outcome.max(*known);
+    }
+}
+
+impl fmt::Debug for RunningWrite {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("RunningWrite").field("outcome", &self.outcome()).finish_non_exhaustive()
+    }
+}
