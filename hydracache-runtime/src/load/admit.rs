@@ -47,22 +47,22 @@ pub(crate) fn is_dry_run(engine: &Engine) -> bool {
 
 /// How a call that missed may use the loads of others.
 #[inline]
-pub(super) fn load_mode(own: &Claim, arrival: Arrival, requested: LoadMode) -> LoadMode {
+pub(super) fn load_mode(claim: &Claim, arrival: Arrival, requested: LoadMode) -> LoadMode {
     if requested == LoadMode::ForceReload {
         requested
     } else if may_be_in_write()
-        && with_writes(|writes| writes.reach(own.key.as_str(), &own.tags, None)) == Some(true)
+        && with_writes(|writes| writes.reach(claim.key.as_str(), &claim.tags, None)) == Some(true)
     {
         // The write around the call is going to invalidate this key, so the call reads its result back.
         LoadMode::InWrite
-    } else if !arrival.may_share || is_dry_run(&own.engine) {
+    } else if !arrival.may_share || is_dry_run(&claim.engine) {
         LoadMode::FromSource
     } else {
         requested
     }
 }
 
-/// Whether the outcome of `joined` reflects every invalidation from before the call `own` arrived.
+/// Whether the outcome of `joined` reflects every invalidation from before the call `claim` arrived.
 ///
 /// A load that began after the call always qualifies. An older load qualifies if nothing in its record was
 /// invalidated since it began. The tags of the call count too, because callers of one key may declare
@@ -70,26 +70,26 @@ pub(super) fn load_mode(own: &Claim, arrival: Arrival, requested: LoadMode) -> L
 ///
 /// Checking only for invalidations between the start of the load and the arrival of the call would be wrong:
 /// a tag remembers its latest invalidation only, so a later one hides an earlier one.
-pub(super) fn is_recent_enough(record: &Entry, joined: &Claim, own: &Claim, arrival: u64) -> bool {
+pub(super) fn is_recent_enough(record: &Entry, joined: &Claim, claim: &Claim, arrival: u64) -> bool {
     let stamp = joined.read_stamp.stamp;
     if planted(PlantedBug::JoinerChecksArrival) {
-        let last = |tag| own.engine.validity.tags.version(tag).last_invalidated();
+        let last = |tag| claim.engine.validity.tags.version(tag).last_invalidated();
         return !record.tags.names().any(|tag| (stamp + 1..=arrival).contains(&last(tag)));
     }
     // A provisional value was due to be loaded again before this call arrived.
-    if record.provisional_until() <= own.read_stamp.at && !planted(PlantedBug::LateWaiterTakesProvisional) {
+    if record.provisional_until() <= claim.read_stamp.at && !planted(PlantedBug::LateWaiterTakesProvisional) {
         return false;
     }
-    let validity = &own.engine.validity;
+    let validity = &claim.engine.validity;
     // Without a value, any tag may have been about the row.
     let knows_tags = !record.stored.is_failure() || validity.any_tag.last_invalidated() <= stamp;
     let has_seen_all_invalidations = stamp >= arrival;
     let tags_hold = has_seen_all_invalidations
         || (knows_tags
             && validity.own_tags_hold(record)
-            && validity.hold_for(&own.tags, record)
-            && record.copies().all(|near| !near.is_before_catch_up() || own.engine.now() < near.end()));
-    let began_after_call = joined.id() > own.id();
+            && validity.hold_for(&claim.tags, record)
+            && record.copies().all(|near| !near.is_before_catch_up() || claim.engine.now() < near.end()));
+    let began_after_call = joined.id() > claim.id();
     began_after_call
         || (tags_hold && dependencies_hold(record))
         || (planted(PlantedBug::OutdatedAbsence) && record.stored.is_failure())

@@ -137,17 +137,17 @@ impl<O, T: MemoryValue, E, Out> Returns<O, T, E, Out> {
 }
 
 /// The value or the error of an answer. A cached value is cloned from its entry. A call that has bypassed the
-/// cache has no entry, and takes `own`, the value that its loader has returned.
+/// cache has no entry, and takes `uncached`, the value that its loader has returned.
 #[inline]
 pub(crate) fn result_of<T: MemoryValue, E>(
     answer: &Answer,
-    own: &mut Option<T>,
+    uncached: &mut Option<T>,
     error: &mut Slot<'_, E>,
 ) -> Result<T, E> {
     match answer {
         Ok(loaded) => Ok(match loaded.value() {
             Some(value) => value_as::<T>(value).clone(),
-            None => own.take().expect(ONCE),
+            None => uncached.take().expect(ONCE),
         }),
         Err(failure) => Err(error.take(failure)),
     }

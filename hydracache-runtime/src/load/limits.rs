@@ -35,7 +35,7 @@ pub(super) struct Limits {
 impl Limits {
     /// Ready when the load must stop. Call it after each pending poll of the loader.
     ///
-    /// Any load stops at its load timeout, if that `applies`. A load without a caller also stops after the
+    /// Any load stops at its load timeout, if that `applies`. A detached load also stops after the
     /// time limit of the cache, when it is cancelled, or when its last waiter leaves while it still queues
     /// for a connection.
     pub(super) fn poll(
@@ -59,7 +59,7 @@ impl Limits {
             let until = engine.now().plus(engine.config().detached_load_timeout);
             Box::new(Detached {
                 woken: cancellation.listen(),
-                // A load with a timeout of its own needs no other one.
+                // A load with its own timeout needs no other one.
                 timer: if has_timeout { None } else { Some(engine.sleep_until(until)) },
             })
         });
@@ -71,7 +71,7 @@ impl Limits {
     }
 }
 
-/// What ends a load without a caller.
+/// What ends a detached load.
 struct Detached {
     woken: EventListener,
     timer: Option<Sleep>,

@@ -19,7 +19,7 @@ pub(crate) struct Looking {
     pub(super) count: u8,
     /// What the caller gets while the load goes on.
     pub(super) meanwhile: Option<Loaded>,
-    /// Set if the caller can begin a refresh of its own.
+    /// Set if the caller can begin its own refresh.
     pub(crate) due: Option<DueEntry>,
 }
 

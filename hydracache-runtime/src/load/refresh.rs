@@ -33,12 +33,12 @@ impl Refresh {
             return None;
         }
         let Self { mut call, entry } = *self;
-        let refreshing = call.own.ask_to_refresh(slice::from_ref(&entry))?;
+        let refreshing = call.claim.ask_to_refresh(slice::from_ref(&entry))?;
         let begin = || {
             let (background, work) = if refreshing.must_wait() {
                 // A refresh in the queue has no claim, so that no miss waits for it.
                 call.start_without_claim(body);
-                (Background::new(&call.own.engine), Work::Late(Box::new(call), refreshing))
+                (Background::new(&call.claim.engine), Work::Late(Box::new(call), refreshing))
             } else {
                 call.extras.get_or_insert_default().refreshing = Some(refreshing);
                 let leader = call.refresh_leader(entry, None)?;
@@ -46,7 +46,7 @@ impl Refresh {
                 load.start(body);
                 (Background::of(load.leader()), Work::Begun(load))
             };
-            // The budget limits refreshes, so they take no place among the loads that have lost a caller.
+            // The budget limits refreshes, so they need no permit for a detached load.
             let task = background.adopt(&[])?;
             Some(Box::new(Orphan { work, task }))
         };
@@ -61,10 +61,10 @@ impl Refresh {
     pub(super) fn spawn_blocking(self: Box<Self>, lender: Box<dyn Lender>) {
         let Self { call, entry } = *self;
         let mut lender = sendable!(lender);
-        let Some(refreshing) = call.own.ask_to_refresh(slice::from_ref(&entry)) else { return };
+        let Some(refreshing) = call.claim.ask_to_refresh(slice::from_ref(&entry)) else { return };
         // The load begins on its own thread. If it began here, other callers would join a load that may wait
         // for a free thread.
-        spawn_blocking_refresh(&Arc::clone(&call.own.engine), refreshing, move |refreshing| {
+        spawn_blocking_refresh(&Arc::clone(&call.claim.engine), refreshing, move |refreshing| {
             if let Some(leader) = call.lead_late(refreshing) {
                 let mut load = Loading::new(leader, true);
                 lender.lend(&mut |loader| drop(block_on(poll_fn(|context| load.poll(loader, context)))));
@@ -83,8 +83,8 @@ impl Call {
     /// because it may borrow.
     fn start_without_claim(&self, body: &mut dyn Body) {
         // The closure itself may call cached functions, on which the new value then depends.
-        let tracks_closure = !self.is_lazy() && !self.own.settings.independent;
-        let reads = if tracks_closure { Some(self.own.reads()) } else { None };
+        let tracks_closure = !self.is_lazy() && !self.claim.settings.independent;
+        let reads = if tracks_closure { Some(self.claim.reads()) } else { None };
         LoaderFrame::new(Frame::current().tracking_in(reads)).call(|| body.start());
     }
 
@@ -95,7 +95,7 @@ impl Call {
         let extras = self.extras.get_or_insert_default();
         extras.refreshing = Some(refreshing);
         if let Some(same_key) = &extras.same_key
-            && !has_its_key(same_key, &self.own)
+            && !has_its_key(same_key, &self.claim)
         {
             return None;
         }
@@ -103,7 +103,7 @@ impl Call {
         // tags were not invalidated since, but the new value may have other tags.
         let needs_first_stamp = self.request.value_hook.is_some() && !self.is_lazy();
         let stamp =
-            if needs_first_stamp { self.own.read_stamp.stamp } else { self.own.engine.validity.seq() };
+            if needs_first_stamp { self.claim.read_stamp.stamp } else { self.claim.engine.validity.seq() };
         self.refresh_leader(entry, Some(stamp))
     }
 }

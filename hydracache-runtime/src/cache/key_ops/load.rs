@@ -74,11 +74,11 @@ pub struct ReadThrough<T> {
 }
 
 pub(crate) struct Started {
-    pub(crate) found: Found,
+    pub(crate) found: HitOrCall,
     pub(crate) errors: ErrorCloner<Error>,
 }
 
-pub(crate) enum Found {
+pub(crate) enum HitOrCall {
     /// A cached value, and the refresh that the caller must start, if one is due.
     Hit(Loaded, Option<Box<Refresh>>),
     Miss(Call),
@@ -115,7 +115,7 @@ impl KeyOps<'_> {
                     self.offer(key, entry);
                     None
                 };
-                Found::Hit(Loaded { entry: lookup.into_entry(), origin: Origin::LOADED }, refresh)
+                HitOrCall::Hit(Loaded { entry: lookup.into_entry(), origin: Origin::LOADED }, refresh)
             }
             ReadAction::Error(shared, entry) => match (ErrorCloner::OWN.clone_out)(&shared) {
                 Some(error) => {
@@ -124,11 +124,11 @@ impl KeyOps<'_> {
                 }
                 // The cached error has another type, as that of an annotated function does. So this call
                 // loads.
-                None => Found::Miss(call(miss())?),
+                None => HitOrCall::Miss(call(miss())?),
             },
-            ReadAction::Rejected(entry) => Found::Miss(call(miss())?.rejecting(entry)),
-            ReadAction::Check(entry) => Found::Miss(call(miss().checking(entry))?),
-            ReadAction::Load => Found::Miss(call(miss())?),
+            ReadAction::Rejected(entry) => HitOrCall::Miss(call(miss())?.rejecting(entry)),
+            ReadAction::Check(entry) => HitOrCall::Miss(call(miss().checking(entry))?),
+            ReadAction::Load => HitOrCall::Miss(call(miss())?),
         };
         Ok(Started { found, errors: request.errors() })
     }
@@ -154,7 +154,7 @@ impl KeyOps<'_> {
     }
 }
 
-impl Found {
+impl HitOrCall {
     #[inline]
     fn into_run(self, execution: Execution) -> (Run, Option<Box<Refresh>>) {
         match self {

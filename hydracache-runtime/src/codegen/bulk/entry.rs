@@ -49,7 +49,7 @@ impl Look {
 
 /// What a look has found.
 #[derive(Debug)]
-pub(super) enum Found {
+pub(super) enum KeyState {
     Nothing,
     Value(Arc<Entry>),
     /// A value that must be refreshed in the background.
@@ -72,7 +72,7 @@ pub struct BulkEntry<V, Mode> {
 #[derive(Debug)]
 pub(super) struct KeyEntry {
     pub(super) values: Values,
-    pub(super) found: Found,
+    pub(super) found: KeyState,
     /// How the key is loaded, if it has no value or one that is due.
     pub(super) at: Missed,
     /// Empty unless the key must be loaded by this call.
@@ -117,19 +117,19 @@ impl<F: CachedFn> Entries<'_, F> {
         options: impl FnOnce() -> CacheOptions,
     ) -> BulkEntry<ValueOf<F>, Mode> {
         let Description { values, format, .. } = self.function.describe();
-        let mut written = values.site.stem.begin_key();
+        let mut call_key = values.site.stem.begin_key();
         let has_key =
             !self.declined || (look != Look::Address && declined_has_key(values.site, look == Look::Refresh));
         // A key that may be one number is first written without its text. If it turns out to be something
         // else, a second turn writes it again.
         let mut lacks_key = has_key;
         while lacks_key {
-            write_key(of_key, &mut written);
-            lacks_key = written.lacks_text();
+            write_key(of_key, &mut call_key);
+            lacks_key = call_key.lacks_text();
         }
-        let mut key = KeyEntry::find(values, self.cache, look, self.declined, has_key.then_some(&written));
+        let mut key = KeyEntry::find(values, self.cache, look, self.declined, has_key.then_some(&call_key));
         // As in a call of one key, a hit does not pay for the tags and the other options.
-        if look != Look::Address && matches!(key.found, Found::Nothing) {
+        if look != Look::Address && matches!(key.found, KeyState::Nothing) {
             key.options = options();
         }
         BulkEntry { mode: PhantomData, format, key }
@@ -145,22 +145,22 @@ impl<V, Mode> BulkEntry<V, Mode> {
 }
 
 impl KeyEntry {
-    /// Takes a `look` at the entry of a key. `written` is `None` only for a call that is `declined`.
+    /// Takes a `look` at the entry of a key. `call_key` is `None` only for a call that is `declined`.
     fn find(
         values: Values,
         cache: Option<&HydraCache>,
         look: Look,
         declined: bool,
-        written: Option<&KeyBuf>,
+        call_key: Option<&KeyBuf>,
     ) -> Self {
         let site = values.site;
-        let written = written.map(|written| CallKey::new(written, &site.stem));
-        let written = written.as_ref();
-        let (found, at) = match written {
-            Some(written) if !declined => look_at(&values, cache, look, written),
+        let call_key = call_key.map(|call_key| CallKey::new(call_key, &site.stem));
+        let call_key = call_key.as_ref();
+        let (found, at) = match call_key {
+            Some(call_key) if !declined => look_at(&values, cache, look, call_key),
             // A declined key has no address, and asking for one counts no bypass.
-            _ if look == Look::Address => (Found::Nothing, NO_LOAD),
-            _ => (Found::Nothing, decline(site, cache, written, look == Look::Refresh)),
+            _ if look == Look::Address => (KeyState::Nothing, NO_LOAD),
+            _ => (KeyState::Nothing, decline(site, cache, call_key, look == Look::Refresh)),
         };
         Self { values, found, at, options: CacheOptions::new() }
     }
@@ -171,11 +171,11 @@ impl KeyEntry {
             Missed::Load(miss) => Missed::Bypass(bypass_of(&miss, self.values.site, is_refresh)),
             bypass @ Missed::Bypass(_) => bypass,
         };
-        Self { at, found: Found::Nothing, ..self }
+        Self { at, found: KeyState::Nothing, ..self }
     }
 
     pub(super) fn into_address(self) -> Option<Address> {
-        if let Found::Address(address) = self.found { Some(address) } else { None }
+        if let KeyState::Address(address) = self.found { Some(address) } else { None }
     }
 
     /// Stores a value that the function returned for a key that was not requested. Returns whether it was
@@ -197,20 +197,22 @@ fn look_at(
     values: &Values,
     cache: Option<&HydraCache>,
     look: Look,
-    written: &CallKey<'_>,
-) -> (Found, Missed) {
+    call_key: &CallKey<'_>,
+) -> (KeyState, Missed) {
     let site = values.site;
     match look {
-        Look::Address => (address(site, cache, written).map_or(Found::Nothing, Found::Address), NO_LOAD),
-        Look::Refresh => (Found::Nothing, refreshed(site, cache, written)),
+        Look::Address => {
+            (address(site, cache, call_key).map_or(KeyState::Nothing, KeyState::Address), NO_LOAD)
+        }
+        Look::Refresh => (KeyState::Nothing, refreshed(site, cache, call_key)),
         Look::Fresh | Look::InWindows | Look::Skip => {
-            with(site, cache, |function| match reach(site, function, written) {
-                Reached::Bypass(record) => (Found::Nothing, Missed::Bypass(record)),
+            with(site, cache, |function| match reach(site, function, call_key) {
+                Reached::Bypass(record) => (KeyState::Nothing, Missed::Bypass(record)),
                 Reached::Key(function, key) if look == Look::Skip => {
-                    (Found::Nothing, Missed::Load(missed(&function, key, written, None)))
+                    (KeyState::Nothing, Missed::Load(missed(&function, key, call_key, None)))
                 }
                 Reached::Key(function, key) => {
-                    ask_store(values, &function, key, written, look == Look::InWindows)
+                    ask_store(values, &function, key, call_key, look == Look::InWindows)
                 }
             })
         }
@@ -230,13 +232,13 @@ fn bypass_of(miss: &Miss, site: &'static CallSite, is_refresh: bool) -> Option<B
 
 /// The cache and the stored key of an entry, also for a function that is switched off. A call in a
 /// transaction has none, and neither has a key that is too long.
-fn address(site: &'static CallSite, cache: Option<&HydraCache>, written: &CallKey<'_>) -> Option<Address> {
-    if let Through::Transaction(_) = written.through() {
+fn address(site: &'static CallSite, cache: Option<&HydraCache>, call_key: &CallKey<'_>) -> Option<Address> {
+    if let Through::Transaction(_) = call_key.through() {
         return None;
     }
     with(site, cache, |function| {
         let engine = function?.engine;
-        let key = written.stored().ok()?;
+        let key = call_key.stored().ok()?;
         Some(Address { key: engine.key(key).to_owned(), engine: engine.clone() })
     })
 }
@@ -246,25 +248,25 @@ fn ask_store(
     values: &Values,
     function: &Located<'_>,
     key: KeyRef<'_>,
-    written: &CallKey<'_>,
+    call_key: &CallKey<'_>,
     in_windows: bool,
-) -> (Found, Missed) {
+) -> (KeyState, Missed) {
     let ops = function.ops();
     let policy = if in_windows { Some(function.state.load_policy(values.site)) } else { None };
     let lookup = look_up(&ops, key, policy);
-    let missed = || missed(function, key, written, lookup.absent_since());
+    let missed = || missed(function, key, call_key, lookup.absent_since());
     match decide(&ops, key, &lookup, values.format, policy, |_| true, || values.may_refresh()) {
         ReadAction::Value { entry, refreshes: true, .. } => {
-            (Found::Due(entry.clone()), Missed::Load(missed()))
+            (KeyState::Due(entry.clone()), Missed::Load(missed()))
         }
-        ReadAction::Value { .. } => (lookup.into_entry().map_or(Found::Nothing, Found::Value), NO_LOAD),
+        ReadAction::Value { .. } => (lookup.into_entry().map_or(KeyState::Nothing, KeyState::Value), NO_LOAD),
         // A key that the function has left out is cached in the form of an error. Other errors are misses.
         ReadAction::Error(shared, entry) if shared.is::<Absence>() => {
             ops.hit(key, entry);
-            (Found::Absence, NO_LOAD)
+            (KeyState::Absence, NO_LOAD)
         }
         // The audit needs the loader to check this hit, and only a miss gets that.
-        ReadAction::Check(entry) => (Found::Nothing, Missed::Load(missed().checking(entry))),
-        _ => (Found::Nothing, Missed::Load(missed())),
+        ReadAction::Check(entry) => (KeyState::Nothing, Missed::Load(missed().checking(entry))),
+        _ => (KeyState::Nothing, Missed::Load(missed())),
     }
 }

@@ -198,14 +198,14 @@ fn find_long<'e>(engine: &'e Engine, space: KeySpace, key: &CompactKey) -> Optio
 pub(in crate::codegen) fn offer(
     located: &Located<'_>,
     key: KeyRef<'_>,
-    written: &CallKey<'_>,
+    call_key: &CallKey<'_>,
     entry: &Arc<Entry>,
     values: &Values,
 ) {
     if suits(entry, values.format) {
         located.engine.memory.hot_caches.offer(
             located.state.space,
-            written.compact().parts(),
+            call_key.compact().parts(),
             key.hash(),
             entry,
         );

@@ -136,8 +136,8 @@ impl<F: CachedFn> Entries<'_, F> {
             lacks_key = key.lacks_text();
         }
         match search.run(&key, &mut error) {
-            Found::Miss(pending) => A::miss(Load::new(function, pending)),
-            Found::Hit(answer, origin, due) => {
+            HitOrMiss::Miss(pending) => A::miss(Load::new(function, pending)),
+            HitOrMiss::Hit(answer, origin, due) => {
                 A::hit(F::Returned::join(result_of(&answer, &mut None, &mut error), origin), function, due)
             }
         }
@@ -160,7 +160,7 @@ struct Search<'c> {
 }
 
 /// What a [`Search`] has found.
-enum Found {
+enum HitOrMiss {
     /// A value or a cached error, with the refresh that the value needs.
     Hit(load::Answer, Origin, Option<Box<Due>>),
     Miss(Pending),
@@ -183,19 +183,19 @@ impl<'c> Search<'c> {
     }
 
     /// Looks the key up, unless the call is declined or a `refresh`. A cached error is put into `error`.
-    fn run(&self, written: &KeyBuf, error: &mut dyn ErrorSlot) -> Found {
+    fn run(&self, call_key: &KeyBuf, error: &mut dyn ErrorSlot) -> HitOrMiss {
         let site = self.values.site;
-        let written = &CallKey::new(written, &site.stem);
+        let call_key = &CallKey::new(call_key, &site.stem);
         let is_refresh = self.request == Some(Request::Refresh);
         if self.declined {
-            return self.miss(decline(site, self.cache, self.has_key.then_some(written), is_refresh));
+            return self.miss(decline(site, self.cache, self.has_key.then_some(call_key), is_refresh));
         }
         if is_refresh {
-            return self.miss(refreshed(site, self.cache, written));
+            return self.miss(refreshed(site, self.cache, call_key));
         }
-        with(site, self.cache, |located| match reach(site, located, written) {
+        with(site, self.cache, |located| match reach(site, located, call_key) {
             Reached::Bypass(record) => self.miss(Missed::Bypass(record)),
-            Reached::Key(located, key) => self.ask_store(&located, key, written, error),
+            Reached::Key(located, key) => self.ask_store(&located, key, call_key, error),
         })
     }
 
@@ -205,24 +205,24 @@ impl<'c> Search<'c> {
         &self,
         located: &Located<'_>,
         key: KeyRef<'_>,
-        written: &CallKey<'_>,
+        call_key: &CallKey<'_>,
         error: &mut dyn ErrorSlot,
-    ) -> Found {
+    ) -> HitOrMiss {
         let values = &self.values;
         let ops = located.ops();
         let policy = if self.in_windows { Some(located.state.load_policy(values.site)) } else { None };
         let lookup = look_up(&ops, key, policy);
-        let missed = || missed(located, key, written, lookup.absent_since());
+        let missed = || missed(located, key, call_key, lookup.absent_since());
         match decide(&ops, key, &lookup, values.format, policy, |_| true, || values.may_refresh()) {
             ReadAction::Value { entry, source, refreshes } => {
-                offer(located, key, written, entry, values);
+                offer(located, key, call_key, entry, values);
                 let due = if refreshes {
                     Some(Box::new(Due { values: *values, miss: missed(), entry: Arc::clone(entry) }))
                 } else {
                     None
                 };
                 let origin = self.report_hit(&ops, key, entry, source);
-                return Found::Hit(Ok(Loaded { entry: lookup.into_entry(), origin }), origin, due);
+                return HitOrMiss::Hit(Ok(Loaded { entry: lookup.into_entry(), origin }), origin, due);
             }
             ReadAction::Error(shared, entry) => {
                 // A cached error is a hit only if the call can have it in its own type of error.
@@ -230,7 +230,7 @@ impl<'c> Search<'c> {
                 if is_received {
                     ops.hit(key, entry);
                     let origin = self.report_hit(&ops, key, entry, Source::Hit);
-                    return Found::Hit(Err(Failure::Loader), origin, None);
+                    return HitOrMiss::Hit(Err(Failure::Loader), origin, None);
                 }
             }
             // The audit needs the loader to check this hit, and only a miss gets that.
@@ -250,8 +250,8 @@ impl<'c> Search<'c> {
     }
 
     #[inline]
-    fn miss(&self, miss: Missed) -> Found {
-        Found::Miss(Pending { values: self.values, miss, request: self.request })
+    fn miss(&self, miss: Missed) -> HitOrMiss {
+        HitOrMiss::Miss(Pending { values: self.values, miss, request: self.request })
     }
 }
 

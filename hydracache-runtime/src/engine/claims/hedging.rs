@@ -6,7 +6,7 @@
 //! example because the first one has the last connection, the other callers wait for the first one again,
 //! until it is [`MUCH_LONGER`] times as old as at that failure.
 //!
-//! A key has at most [`MAX_LOADS`] loads at a time before hedging stops. A load without a caller is the
+//! A key has at most [`MAX_LOADS`] loads at a time before hedging stops. A detached load is the
 //! exception: the newest one is cancelled to make room. So each new caller gets a load of its own, while the
 //! oldest ones continue, and a source that is slow but works still fills the cache.
 
@@ -251,20 +251,20 @@ impl Engine {
 }
 
 /// A permit for one detached load, as from a semaphore. Dropping it releases the permit.
-pub(crate) struct DetachedPlace(Arc<Engine>);
+pub(crate) struct DetachedPermit(Arc<Engine>);
 
 impl Engine {
     /// `None` if no permit is left.
-    pub(crate) fn detached_place(self: &Arc<Self>) -> Option<DetachedPlace> {
+    pub(crate) fn detached_permit(self: &Arc<Self>) -> Option<DetachedPermit> {
         // Increment first, so that two callers cannot both get the last permit.
         let before = self.flights.detached.0.fetch_add(1, Ordering::Relaxed);
-        let place = DetachedPlace(Arc::clone(self));
-        // A place beyond the limit is dropped here, which takes the increment back.
-        if before < self.config.max_detached_loads { Some(place) } else { None }
+        let permit = DetachedPermit(Arc::clone(self));
+        // A permit beyond the limit is dropped here, which takes the increment back.
+        if before < self.config.max_detached_loads { Some(permit) } else { None }
     }
 }
 
-impl Drop for DetachedPlace {
+impl Drop for DetachedPermit {
     fn drop(&mut self) {
         self.0.flights.detached.0.fetch_sub(1, Ordering::Relaxed);
     }

@@ -106,51 +106,51 @@ impl Claim {
 }
 
 impl Engine {
-    /// Begins `own` if nobody loads or writes its key, and nothing was stored since its look-up. Returns
+    /// Begins `claim` if nobody loads or writes its key, and nothing was stored since its look-up. Returns
     /// whether it has begun. If not, [`begin`](Self::begin) decides.
-    pub(crate) fn claim(&self, own: &Arc<Claim>) -> bool {
-        let mut shard = self.flights.shard(own.key.as_ref()).lock();
+    pub(crate) fn claim(&self, claim: &Arc<Claim>) -> bool {
+        let mut shard = self.flights.shard(claim.key.as_ref()).lock();
         // A write that has ended since the look-up leaves no slot, and so no epoch that would stop this load.
-        let is_absent = own.is_still_absent() || planted(PlantedBug::ClaimAfterWrite);
-        is_absent && shard.claim(&own.key, own.read_stamp.stamp, own)
+        let is_absent = claim.is_still_absent() || planted(PlantedBug::ClaimAfterWrite);
+        is_absent && shard.claim(&claim.key, claim.read_stamp.stamp, claim)
     }
 
-    /// Joins a load of the key of `own`, returns a value that was just stored, or begins `own`.
+    /// Joins a load of the key of `claim`, returns a value that was just stored, or begins `claim`.
     ///
     /// # Panics
     ///
-    /// If `own` has begun before.
-    pub(crate) fn begin(&self, own: &mut Arc<Claim>, request: &FlightRequest) -> FlightStart {
+    /// If `claim` has begun before.
+    pub(crate) fn begin(&self, claim: &mut Arc<Claim>, request: &FlightRequest) -> FlightStart {
         let now = self.now();
         // The overdue load that must make room. It is cancelled after the lock, because that wakes a task.
         let mut surplus = None;
         let mut displaced = Displaced::default();
         // An unused permit is dropped after the lock, for the same reason.
         let mut permit = None;
-        let start = lock(self.flights.shard(own.key.as_ref()), &mut displaced, |shard, displaced| {
+        let start = lock(self.flights.shard(claim.key.as_ref()), &mut displaced, |shard, displaced| {
             // A refresh that has waited in the queue is void if its entry was replaced or invalidated.
             if let Some(entry) = &request.rejected
                 && request.late_stamp.is_some()
-                && !self.still_holds(own, entry, displaced)
+                && !self.still_holds(claim, entry, displaced)
             {
                 return FlightStart::Found(Arc::clone(entry));
             }
             if request.joins
-                && let Some(claim) = self.joinable(shard, own, request, now, &mut permit)
+                && let Some(running) = self.joinable(shard, claim, request, now, &mut permit)
             {
                 // The flight is created under the lock, so that the leader finds it when it completes its
                 // claim.
-                claim.flight();
-                return FlightStart::Joined(claim);
+                running.flight();
+                return FlightStart::Joined(running);
             }
             if let LoadMode::Shared | LoadMode::WithoutWaiting = request.mode
-                && let Some(entry) = self.just_stored(own, request, now, displaced)
+                && let Some(entry) = self.just_stored(claim, request, now, displaced)
             {
                 return FlightStart::Found(entry);
             }
             // With `hedge = false`, the call waits for the end of a load that it cannot join.
             if request.queues
-                && let Some(running) = shard.slot(own.key.as_ref()).and_then(|slot| slot.current.as_ref())
+                && let Some(running) = shard.slot(claim.key.as_ref()).and_then(|slot| slot.current.as_ref())
                 && now < running.overdue_at(request.hedge_delay)
                 && !(running.asks_owner && request.answers_peer)
             {
@@ -158,29 +158,29 @@ impl Engine {
                 return FlightStart::Queued(Arc::clone(running));
             }
             // Nothing spares the call a load, so it becomes a leader.
-            let slot = shard.enter(&own.key, own.read_stamp.stamp);
+            let slot = shard.enter(&claim.key, claim.read_stamp.stamp);
             let overdue = slot.overdue(now, request.hedge_delay);
-            let claim = Arc::get_mut(own).expect("before it begins, a claim is known to its call only");
+            let unshared = Arc::get_mut(claim).expect("before it begins, a claim is known to its call only");
             if let Some(overdue) = &overdue {
-                let _ = claim.rare_or_new().overdue.set(overdue.oldest_beside());
+                let _ = unshared.rare_or_new().overdue.set(overdue.oldest_beside());
             }
             // In the other modes the call would load anyway, so its load is no hedge.
             let hedged = if request.mode == LoadMode::Shared { overdue } else { None };
-            claim.begin(slot, now, hedged.is_some());
+            unshared.begin(slot, now, hedged.is_some());
             if let Some(late_stamp) = request.late_stamp {
-                claim.read_stamp.stamp = late_stamp;
+                unshared.read_stamp.stamp = late_stamp;
             }
             surplus = if hedged.is_some() && slot.is_crowded() { hedged } else { None };
             // A load that everybody may join stays current beside one inside a write.
-            let yields = own.write != 0 && slot.current.as_ref().is_some_and(|current| current.write == 0);
+            let yields = claim.write != 0 && slot.current.as_ref().is_some_and(|current| current.write == 0);
             if request.mode != LoadMode::Unshared && !yields {
-                slot.current = Some(Arc::clone(own));
+                slot.current = Some(Arc::clone(claim));
             }
             FlightStart::Leads(permit.take())
         });
         // Releasing drops values of the user, which may panic. The guard acts only then.
         let without_leader = match start {
-            FlightStart::Leads(_) => Some(WithoutLeader(own)),
+            FlightStart::Leads(_) => Some(WithoutLeader(claim)),
             _ => None,
         };
         self.release(displaced);
@@ -192,94 +192,94 @@ impl Engine {
     }
 
     /// Whether `entry` is still the stored entry of the key, is valid, and was not expired by hand since
-    /// `own` took its read stamp. Call it under the lock of the key.
-    fn still_holds(&self, own: &Claim, entry: &Arc<Entry>, displaced: &mut Displaced) -> bool {
-        let Some(stored) = self.memory.peek(own.key.as_ref()) else { return false };
+    /// `claim` took its read stamp. Call it under the lock of the key.
+    fn still_holds(&self, claim: &Claim, entry: &Arc<Entry>, displaced: &mut Displaced) -> bool {
+        let Some(stored) = self.memory.peek(claim.key.as_ref()) else { return false };
         let is_same = Arc::ptr_eq(&stored, entry);
         // This may be the last reference, which must not be dropped under the lock.
         displaced.take(stored);
         is_same
-            && !entry.refreshes().was_expired_after(own.read_stamp.stamp)
+            && !entry.refreshes().was_expired_after(claim.read_stamp.stamp)
             && self.validity.is_valid(entry)
-            && self.validity.hold_for(&own.tags, entry)
+            && self.validity.hold_for(&claim.tags, entry)
     }
 
     /// The current claim of the key, unless its value would not suit this caller, or the caller hedges. If
     /// the hedged load needs a permit, that is left in `permit`.
     ///
-    /// Both the tags of the claim and those of `own` are checked, because callers of one key may declare
-    /// different tags.
+    /// Both the tags of the running load and those of `claim` are checked, because callers of one key may
+    /// declare different tags.
     fn joinable(
         &self,
         shard: &mut Shard,
-        own: &Claim,
+        claim: &Claim,
         request: &FlightRequest,
         now: Tick,
         permit: &mut Option<Permit>,
     ) -> Option<Arc<Claim>> {
-        let slot = shard.slot(own.key.as_ref())?;
-        let claim = slot.current.as_ref()?;
-        let is_recent = slot.allows(claim.epoch, claim.id())
-            && claim.read_stamp.stamp >= request.since
-            && self.validity.hold_since(&claim.tags, claim.read_stamp.stamp)
-            && self.validity.hold_since(&own.tags, claim.read_stamp.stamp);
-        let suits = (is_recent || own.shares_recursion_with(claim))
-            && claim.type_id == own.type_id
+        let slot = shard.slot(claim.key.as_ref())?;
+        let running = slot.current.as_ref()?;
+        let is_recent = slot.allows(running.epoch, running.id())
+            && running.read_stamp.stamp >= request.since
+            && self.validity.hold_since(&running.tags, running.read_stamp.stamp)
+            && self.validity.hold_since(&claim.tags, running.read_stamp.stamp);
+        let suits = (is_recent || claim.shares_recursion_with(running))
+            && running.type_id == claim.type_id
             // The node that this caller answers may be the one that the load waits for.
-            && !(claim.asks_owner && request.answers_peer)
+            && !(running.asks_owner && request.answers_peer)
             // A load inside a write is only for the calls inside that write.
-            && (claim.write == own.write || (claim.write == 0 && request.mode == LoadMode::Shared));
+            && (running.write == claim.write || (running.write == 0 && request.mode == LoadMode::Shared));
         if !suits {
             return None;
         }
 
-        let has_left = request.timed_out.as_ref().is_some_and(|timed_out| Arc::ptr_eq(timed_out, claim));
+        let has_left = request.timed_out.as_ref().is_some_and(|timed_out| Arc::ptr_eq(timed_out, running));
         let is_awaited = if has_left {
             // A caller that has left a slow load waits for it again only if a concurrent load has failed.
-            claim.is_awaited_again(now) && now < claim.overdue_at(request.hedge_delay)
+            running.is_awaited_again(now) && now < running.overdue_at(request.hedge_delay)
         } else {
-            now < claim.overdue_at(request.hedge_delay) || !slot.has_room_beside(claim)
+            now < running.overdue_at(request.hedge_delay) || !slot.has_room_beside(running)
         };
         if is_awaited {
-            return Some(Arc::clone(claim));
+            return Some(Arc::clone(running));
         }
 
-        // The caller wants a load of its own. If that is an extra load, it waits on unless it gets a permit.
-        let is_extra_load = !request.is_paid_for && !claim.is_unattended();
+        // The caller wants its own load. If that is an extra load, it waits on unless it gets a permit.
+        let is_extra_load = !request.is_paid_for && !running.is_unattended();
         if !is_extra_load {
             return None;
         }
-        *permit = own.try_permit(ExtraLoad::Hedge);
-        if permit.is_some() { None } else { Some(Arc::clone(claim)) }
+        *permit = claim.try_permit(ExtraLoad::Hedge);
+        if permit.is_some() { None } else { Some(Arc::clone(running)) }
     }
 
     /// The value that a concurrent load has stored, for a caller that waits for another one.
     pub(crate) fn stored_by_concurrent_load(
         &self,
-        own: &Claim,
+        claim: &Claim,
         request: &FlightRequest,
     ) -> Option<Arc<Entry>> {
         let now = self.now();
-        self.locked(own.key.as_ref(), |_, displaced| self.just_stored(own, request, now, displaced))
+        self.locked(claim.key.as_ref(), |_, displaced| self.just_stored(claim, request, now, displaced))
     }
 
     /// Whether a call that has missed may take an entry after all. Its own tags and namespace count too,
     /// because an entry that was stored under its raw key lacks them.
-    pub(crate) fn serves(&self, own: &Claim, entry: &Entry, now: Tick) -> bool {
-        self.is_usable(entry, || now) && self.validity.hold_for(&own.tags, entry)
+    pub(crate) fn serves(&self, claim: &Claim, entry: &Entry, now: Tick) -> bool {
+        self.is_usable(entry, || now) && self.validity.hold_for(&claim.tags, entry)
     }
 
     /// The value that another load stored between the caller's look-up and this call.
     fn just_stored(
         &self,
-        own: &Claim,
+        claim: &Claim,
         request: &FlightRequest,
         now: Tick,
         displaced: &mut Displaced,
     ) -> Option<Arc<Entry>> {
-        let entry = self.memory.peek(own.key.as_ref())?;
+        let entry = self.memory.peek(claim.key.as_ref())?;
         let rejected = request.rejected.as_ref().is_some_and(|rejected| Arc::ptr_eq(rejected, &entry));
-        if !rejected && self.serves(own, &entry, now) {
+        if !rejected && self.serves(claim, &entry, now) {
             return Some(entry);
         }
         // This may be the last reference, if the entry is evicted right now. It must not be dropped under the

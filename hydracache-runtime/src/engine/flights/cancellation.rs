@@ -6,7 +6,7 @@ use event_listener::EventListener;
 
 use crate::base::sync::{Arc, AtomicBool, Event, Ordering};
 
-/// Cancels a load without a caller. All claims of a bulk load share one.
+/// Cancels a detached load. All claims of a bulk load share one.
 pub(crate) struct Cancellation {
     /// The load had a caller, which was cancelled. A background refresh never had one.
     pub(crate) caller_left: bool,

@@ -15,7 +15,7 @@ const SHARDS: usize = shards(128);
 /// All keys that are being loaded. Locked on misses and writes, never on hits. `C` is the claim of a load.
 #[derive(Debug)]
 pub(crate) struct Flights<C> {
-    /// The number of running loads without a caller.
+    /// The number of detached loads that are running.
     pub(crate) detached: Padded,
     shards: Box<[Mutex<Shard<C>>]>,
 }

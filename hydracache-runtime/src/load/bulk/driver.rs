@@ -21,7 +21,7 @@ use crate::entry::{Entry, Unfinished};
 use crate::load::error_sharing::{ErrorCloner, Slot};
 
 /// The keys that have a value, in their order.
-pub(crate) type Found<K> = Vec<(K, Arc<Entry>)>;
+pub(crate) type KeyedEntries<K> = Vec<(K, Arc<Entry>)>;
 
 /// A loader of many keys.
 pub(crate) struct BulkBody<L, F, S, V> {
@@ -98,7 +98,7 @@ impl<K: Eq + Hash + Clone, E, L, F, S, V> Future for BulkDriver<K, E, L, F, S, V
 where
     BulkBody<L, F, S, V>: BulkSource<K, E>,
 {
-    type Output = Result<Found<K>, E>;
+    type Output = Result<KeyedEntries<K>, E>;
 
     fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {
         let this = &mut *self;
@@ -126,7 +126,7 @@ impl<K: Eq + Hash + Clone, E> Keys<K, E> {
         &mut self,
         body: &mut dyn BulkSource<K, E>,
         context: &mut Context<'_>,
-    ) -> Poll<Result<Found<K>, E>> {
+    ) -> Poll<Result<KeyedEntries<K>, E>> {
         let error = Slot::new(&self.errors);
         let mut loader = Lent { keys: &self.all, body, rows: Values::default(), error };
         let Poll::Ready(result) = self.run.poll(&mut loader, context) else { return Poll::Pending };

@@ -13,10 +13,10 @@ pub(in crate::load) struct Unanswered(Option<(Arc<Engine>, Tick)>);
 impl Unanswered {
     /// Arms the guard, if a loader tracks the call. Call it before the call may wait.
     #[inline]
-    pub(in crate::load) fn begin(&mut self, own: &Claim) {
+    pub(in crate::load) fn begin(&mut self, claim: &Claim) {
         if frame::is_tracked() && self.0.is_none() {
-            let ttl = own.settings.after_failure().ttl;
-            self.0 = ttl.map(|ttl| (Arc::clone(&own.engine), own.read_stamp.at.plus(nanos(ttl))));
+            let ttl = claim.settings.after_failure().ttl;
+            self.0 = ttl.map(|ttl| (Arc::clone(&claim.engine), claim.read_stamp.at.plus(nanos(ttl))));
         }
     }
 
