@@ -23,6 +23,7 @@ impl PendingCommit {
         if planted(PlantedBug::CommitInvalidatesFirst) {
             list.commit().fire();
         }
+        list.begin_commit();
         Self { list: Some(list), may_be_committed }
     }
 

@@ -29,14 +29,12 @@ impl AtCommit {
         let list = commit_list(transaction);
         let early = Pending::early(args, span);
         let defuse = quote_spanned!(span=> __guard.defuse(););
-        let (guard, after_err) = match args.when {
+        let (begin, fail) = match args.when {
             // `when` needs the result, so nothing is added before the body has run.
-            Some(_) => (quote_spanned!(span=> #runtime::CommitGuard::holding(#list, #early)), defuse.clone()),
-            None => (
-                quote_spanned!(span=> #runtime::CommitGuard::adding(#list, #early)),
-                quote_spanned!(span=> __guard.fail().wait_blocking();),
-            ),
+            Some(_) => (quote_spanned!(span=> holding), quote!(fail_if_committed)),
+            None => (quote_spanned!(span=> adding), quote!(fail)),
         };
+        let guard = quote_spanned!(span=> #runtime::CommitGuard::#begin(#list, #early));
         if args.when.is_none() && !args.has_late_targets() {
             let before = quote_spanned!(span=> let __guard = #guard;);
             return Self { before, after_ok: defuse.clone(), after_err: defuse, awaits: false };
@@ -52,6 +50,9 @@ impl AtCommit {
         let late = Pending::late(args, span);
         // The temporaries of the targets end before the wait, because they need not be `Send`.
         let add = quote_spanned!(span=> let __added = __guard.add(#late); __added.#wait;);
+        // Like a commit that has failed, an async write does not wait after an error.
+        let end = if signature.is_async() { quote!(fire) } else { quote!(wait_blocking) };
+        let after_err = quote_spanned!(span=> __guard.#fail().#end(););
         Self { before, after_ok: if_wanted(args, add, &defuse, span), after_err, awaits }
     }
 }
@@ -71,7 +72,10 @@ fn owns(transaction: &Expr, signature: &Signature) -> bool {
     {
         return !matches!(receiver.kind, ReceiverKind::Reference(..));
     }
-    let mut owned = signature.arguments.iter().filter(|argument| !matches!(argument.ty, Type::Reference(_)));
+    let mut owned = signature
+        .arguments
+        .iter()
+        .filter(|argument| !matches!(argument.ty, Type::Reference(_) | Type::ImplTrait(_)));
     owned.any(|argument| mentions(&transaction, &argument.name.to_string()))
 }
 

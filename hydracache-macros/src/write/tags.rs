@@ -40,7 +40,8 @@ impl Tag {
     /// every user would, and nothing else. `None` if no such start is known.
     pub(super) fn of_any_result(&self) -> Option<String> {
         let Self::Template { written, .. } = self else { return None };
-        let (start, _) = written.split_once('{')?;
+        // A constant tag in a loop over the result is the same for each row.
+        let Some((start, _)) = written.split_once('{') else { return Some(written.clone()) };
         if start.is_empty() { None } else { Some(format!("{start}?")) }
     }
 

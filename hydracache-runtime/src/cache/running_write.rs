@@ -15,6 +15,8 @@ use crate::cache::pending_invalidation::PendingInvalidation;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Outcome {
     Open,
+    /// The commit was sent. It goes on even if the write stops waiting for it.
+    Committing,
     RolledBack,
     Committed,
     InDoubt,

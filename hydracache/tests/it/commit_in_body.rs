@@ -70,6 +70,19 @@ fn a_condition_decides_after_the_commit() {
 }
 
 #[test]
+fn with_a_condition_an_error_invalidates_only_after_a_commit() {
+    #[invalidates(berth(7), when = |has_changed| *has_changed, at = commit(tx))]
+    fn fails(tx: &CommitList, end: fn(&CommitList)) -> Result<bool, Down> {
+        end(tx);
+        Err(Down)
+    }
+
+    assert_eq!(cached_after(|tx| fails(&tx, commit)), [false, true]);
+    assert_eq!(cached_after(|tx| (fails(&tx, |_| ()), commit(&tx))), [true; 2]);
+    assert_eq!(cached_after(|tx| (fails(&tx, CommitList::begin_commit), commit(&tx))), [false, true]);
+}
+
+#[test]
 fn a_commit_in_doubt_pauses_the_caching_of_those_targets() {
     let in_doubt = |tx| {
         insert(tx, |tx| tx.commit_in_doubt().fire(), Ok(7)).unwrap();

@@ -142,6 +142,19 @@ fn a_result_without_a_row_invalidates_nothing() {
 }
 
 #[test]
+fn a_constant_tag_in_a_loop_needs_no_result() {
+    #[invalidates(for row in result { tags = ["rower:{row.id}", "rowers_of:1"] })]
+    fn insert_crew() -> Result<Vec<Rower>, Down> {
+        Err(Down)
+    }
+
+    isolated_sync(|| {
+        fill();
+        assert!(insert_crew().is_err() && crew::peek(1).is_none());
+    });
+}
+
+#[test]
 fn in_a_transaction_the_commit_invalidates() {
     #[invalidates(tags = ["rower:{result.id}"], at = commit(tx))]
     async fn in_transaction(tx: &CommitList, end: End) -> Result<Rower, Down> {

@@ -87,6 +87,17 @@ impl CommitGuard {
         self.give_up()
     }
 
+    /// After an error of a write with `when`. That means that nothing was written, unless the body has
+    /// committed.
+    pub fn fail_if_committed(self) -> AfterCommit {
+        let outcome = self.running.as_deref().map(RunningWrite::outcome);
+        if let Some(Outcome::Committing | Outcome::Committed | Outcome::InDoubt) = outcome {
+            return self.fail();
+        }
+        self.defuse();
+        AfterCommit(None)
+    }
+
     /// Adds all invalidations after the write, with those that are known only now.
     pub fn add(mut self, of_result: impl IntoIterator<Item = PendingInvalidation>) -> AfterCommit {
         self.succeed(&Vec::from_iter(of_result))
@@ -112,7 +123,7 @@ impl CommitGuard {
         self.list.add_all(targets, self.place);
         self.list.end_write(running);
         let commit = match running.outcome() {
-            Outcome::Open | Outcome::RolledBack => return None,
+            Outcome::Open | Outcome::Committing | Outcome::RolledBack => return None,
             Outcome::Committed => CommitList::commit,
             Outcome::InDoubt => CommitList::commit_in_doubt,
         };
@@ -125,10 +136,8 @@ impl CommitGuard {
 impl Drop for CommitGuard {
     fn drop(&mut self) {
         // The body may be unwinding, and a second panic would abort the process.
-        match catch_unwind(AssertUnwindSafe(|| self.give_up())) {
-            Ok(AfterCommit(Some(applied))) => applied.fire(),
-            Ok(AfterCommit(None)) => {}
-            Err(_) => tracing::error!("the invalidation after a write panicked"),
+        if catch_unwind(AssertUnwindSafe(|| self.give_up().fire())).is_err() {
+            tracing::error!("the invalidation after a write panicked");
         }
     }
 }
@@ -143,6 +152,13 @@ impl AfterCommit {
     pub async fn wait(self) {
         if let Some(applied) = self.0 {
             Published(applied).wait().await;
+        }
+    }
+
+    /// Leaves the publication to the background.
+    pub fn fire(self) {
+        if let Some(applied) = self.0 {
+            applied.fire();
         }
     }
 
