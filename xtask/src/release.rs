@@ -9,9 +9,9 @@ use anyhow::Context as _;
 use crate::workspace::{self, output};
 
 /// The releases whose examples, stored data and processes are tested with today's code, oldest first.
-pub(crate) const RELEASES: [&str; 11] = [
+pub(crate) const RELEASES: [&str; 12] = [
     "f0551b1", "f41efbd", "ef48b14", "1ec29d25", "976df31d", "a0119037", "d62a13fe", "c446e556", "b4d9adba",
-    "73a42aca", "98ca81bb",
+    "73a42aca", "98ca81bb", "7562562d",
 ];
 
 /// Unpacks a commit into `target/releases`, unless it is there. Returns its folder.
