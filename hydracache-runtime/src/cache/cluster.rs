@@ -9,6 +9,7 @@ use crate::sharing::cluster::{
 };
 use crate::sharing::session;
 
+/// # Join a cluster
 impl HydraCache {
     /// A builder for the cache of a cluster member. Members own keys.
     #[cfg(not(all(target_family = "wasm", target_os = "unknown")))]

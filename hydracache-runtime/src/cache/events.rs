@@ -3,6 +3,7 @@
 use super::HydraCache;
 use crate::event::{CacheEvent, CacheEvents, EventListener, Filter, ListenerHandle};
 
+/// # Listen to events
 impl HydraCache {
     /// Subscribes to all events from now on.
     ///

@@ -15,6 +15,7 @@ use crate::problem::ProblemKind;
 use crate::sharing::cluster::{PeerFunctions, PeerValue};
 use crate::sharing::session;
 
+/// # Load for other nodes
 impl Runtime {
     /// Lets the clusters of all caches call the functions with `loader` in this runtime, for other nodes. The
     /// node then owns keys of these functions.

@@ -1,0 +1,144 @@
+//! Storing values that do not come from a loader.
+
+use bytes::Bytes;
+use serde::Serialize;
+
+use super::HydraCache;
+use crate::base::error::CacheResult;
+use crate::cache::write_intent::WriteIntent;
+use crate::engine::FillToken;
+use crate::entry::options::CacheOptions;
+use crate::entry::value::ValueFormat;
+use crate::invalidation::receipt::WriteReceipt;
+
+/// # Store
+///
+/// | method | use it for |
+/// |---|---|
+/// | [`put`](Self::put), [`put_encoded`](Self::put_encoded) | a value that you know is current |
+/// | [`fill_token`](Self::fill_token), then [`fill`](Self::fill) | a value that you read from the source yourself. Take the token before you read. If the key is invalidated in between, `fill` stores nothing. |
+/// | [`write_intent`](Self::write_intent), then its [`put`](WriteIntent::put) | a value that you write to the source. Take the intent before you write. If the key changes in between, `put` removes the entry instead. |
+impl HydraCache {
+    /// Stores a value. Loads of the key that are still running will not overwrite it.
+    ///
+    /// Use it for a value that is current now. For a value that was read from the source earlier, use
+    /// [`fill_token`](Self::fill_token) and [`fill`](Self::fill).
+    ///
+    /// Other caches on the invalidation bus are not informed. Use [`write_intent`](Self::write_intent) for
+    /// that. With a [second tier](crate::LocalBuilder::tier) they are, and can read the new value there. It
+    /// counts as written when the awaited receipt returns.
+    ///
+    /// ```
+    /// # use hydracache_runtime::{CacheOptions, HydraCache};
+    /// # #[tokio::main(flavor = "current_thread")]
+    /// # async fn main() -> hydracache_runtime::CacheResult<()> {
+    /// use std::time::Duration;
+    ///
+    /// let cache = HydraCache::local().build();
+    /// let options = CacheOptions::new().ttl(Duration::from_secs(60)).tag("user:42");
+    /// cache.put("name:42", "Ada".to_owned(), options).await?;
+    /// assert_eq!(cache.get::<String>("name:42").await?.as_deref(), Some("Ada"));
+    /// # Ok(())
+    /// # }
+    /// ```
+    ///
+    /// # Errors
+    ///
+    /// Invalid options, [`KeyTooLong`](crate::ErrorKind::KeyTooLong), or
+    /// [`TooLarge`](crate::ErrorKind::TooLarge) in a cache bounded in bytes. After an error the key is
+    /// removed, because the previous value is outdated.
+    #[doc(alias = "insert", alias = "set")]
+    pub fn put<T: Serialize + Clone + Send + Sync + 'static>(
+        &self,
+        key: impl AsRef<str>,
+        value: T,
+        options: CacheOptions,
+    ) -> WriteReceipt {
+        self.ops().put(key.as_ref(), value, &ValueFormat::write_only(), &options)
+    }
+
+    /// Stores bytes that [`get_encoded`](Self::get_encoded) has returned, from this cache or another one.
+    ///
+    /// The first typed read decodes them. If they are not a value of the requested type, that read is a miss.
+    ///
+    /// # Errors
+    ///
+    /// [`Decode`](crate::ErrorKind::Decode) if the envelope is damaged or unknown: the previous value is
+    /// still cached. Otherwise as [`put`](Self::put).
+    pub fn put_encoded(
+        &self,
+        key: impl AsRef<str>,
+        bytes: impl Into<Bytes>,
+        options: CacheOptions,
+    ) -> WriteReceipt {
+        self.ops().put_encoded(key.as_ref(), bytes.into(), &options)
+    }
+
+    /// Marks the moment before you read the source of `key` yourself. Pass the token to [`fill`](Self::fill)
+    /// afterwards.
+    ///
+    /// ```
+    /// # async fn example() -> hydracache_runtime::CacheResult<()> {
+    /// # use hydracache_runtime::{CacheOptions, HydraCache};
+    /// let cache = HydraCache::local().build();
+    /// let token = cache.fill_token("user:42")?;
+    /// let user = "Ada".to_owned(); // read from the database
+    /// cache.invalidate_key("user:42").await?;
+    /// assert!(!cache.fill(&token, user, CacheOptions::new())?, "invalidated since it was read");
+    /// # Ok(())
+    /// # }
+    /// ```
+    ///
+    /// # Errors
+    ///
+    /// [`KeyTooLong`](crate::ErrorKind::KeyTooLong).
+    pub fn fill_token(&self, key: impl AsRef<str>) -> CacheResult<FillToken> {
+        self.ops().fill_token(key.as_ref())
+    }
+
+    /// Stores a value that was read after `token` was taken.
+    ///
+    /// With a [second tier](crate::LocalBuilder::tier) the value stays in this process, and only for one
+    /// [`near_lease`](crate::LocalBuilder::near_lease): nobody knows whether another process has invalidated
+    /// it since the token was taken. Use [`get_or_load`](Self::get_or_load) to share it.
+    ///
+    /// Returns `false` and stores nothing if the value may be outdated: the key was written, it is being
+    /// loaded, or one of the tags was invalidated since. A write to another key can also have this effect.
+    ///
+    /// # Errors
+    ///
+    /// [`ForeignToken`](crate::ErrorKind::ForeignToken) for a token of another cache. Otherwise as
+    /// [`put`](Self::put).
+    pub fn fill<T: Serialize + Clone + Send + Sync + 'static>(
+        &self,
+        token: &FillToken,
+        value: T,
+        options: CacheOptions,
+    ) -> CacheResult<bool> {
+        self.ops().fill(token, value, &ValueFormat::write_only(), &options)
+    }
+
+    /// As [`fill`](Self::fill), for bytes from [`get_encoded`](Self::get_encoded).
+    ///
+    /// # Errors
+    ///
+    /// As [`fill`](Self::fill) and [`put_encoded`](Self::put_encoded).
+    pub fn fill_encoded(
+        &self,
+        token: &FillToken,
+        bytes: impl Into<Bytes>,
+        options: CacheOptions,
+    ) -> CacheResult<bool> {
+        self.ops().fill_encoded(token, bytes.into(), &options)
+    }
+
+    /// Announces that the source of `key` is about to be written. Afterwards pass the new value to
+    /// [`WriteIntent::put`], which is safe even if others write the same key at the same time.
+    ///
+    /// # Errors
+    ///
+    /// [`KeyTooLong`](crate::ErrorKind::KeyTooLong).
+    pub fn write_intent(&self, key: impl AsRef<str>) -> CacheResult<WriteIntent> {
+        WriteIntent::open(self, key.as_ref())
+    }
+}
