@@ -28,7 +28,8 @@ jobs:
     container:
       image: rust:1.95-bookworm
       options: --init
-    timeout-minutes: 60
+    # A cold run takes about 50 minutes on two cores, and varies by a quarter.
+    timeout-minutes: 90
     steps:
       - uses: actions/checkout@v4
         with:
@@ -40,6 +41,11 @@ jobs:
         with:
           tool: cargo-nextest
       - run: git config --global --add safe.directory "$PWD" && apt-get update
+      # Only `main` saves its dependencies, so that pull requests do not evict them.
+      - uses: Swatinem/rust-cache@v2
+        with:
+          key: ${{ matrix.part }}
+          save-if: ${{ github.ref == 'refs/heads/main' }}
       - run: .ci/run ${{ matrix.part }}
 
   stable:
@@ -51,6 +57,9 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - run: rustup toolchain install stable --profile minimal
+      - uses: Swatinem/rust-cache@v2
+        with:
+          save-if: ${{ github.ref == 'refs/heads/main' }}
       - run: cargo check --locked --all-features --workspace --lib --exclude hydracache-examples --exclude hydracache-system-tests
       - run: cargo xtask test --quick
       - run: cargo test --locked --package hydracache-ui-tests
@@ -68,6 +77,9 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - run: rustup toolchain install 1.95 --profile minimal
+      - uses: Swatinem/rust-cache@v2
+        with:
+          save-if: ${{ github.ref == 'refs/heads/main' }}
       # raft brings no `protoc` for macOS on ARM, and needs version 3.
       - if: runner.os == 'macOS'
         uses: arduino/setup-protoc@v1

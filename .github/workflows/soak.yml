@@ -22,6 +22,18 @@ env:
   HYDRACACHE_SEED: ${{ github.run_number }}000000
 
 jobs:
+  # Not in CI, where a new advisory would fail an unrelated change.
+  advisories:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 15
+    steps:
+      - uses: actions/checkout@v4
+      - run: rustup toolchain install 1.95 --profile minimal
+      - uses: taiki-e/install-action@v2
+        with:
+          tool: cargo-deny@0.19
+      - run: cargo deny check advisories
+
   soak:
     strategy:
       fail-fast: false
