@@ -56,9 +56,9 @@ pub(crate) fn help() -> String {
         "Compares HydraCache with other caches and prints the results as Markdown.\n\n\
          --only <row>  measure only this row; can be repeated\n\
          --quick       fewer rounds, fewer entries, one trace: rough figures in about a minute\n\
-         --write       wait for an idle machine, write the results to both READMEs, and draw the chart\n\
+         --write       wait for an idle machine, update results.md and the README, and draw the chart\n\
          --limits      only count instructions with valgrind, and fail above their limits\n\
-         --chart       only draw benches/calls.svg again, from benches/README.md\n\nRows:\n{}\n",
+         --chart       only draw benches/calls.svg again, from benches/results.md\n\nRows:\n{}\n",
         rows.join("\n")
     )
 }

@@ -1,4 +1,4 @@
-//! Draws `calls.svg` from the table of results in `benches/README.md`.
+//! Draws `calls.svg` from the table of results in `benches/results.md`.
 
 use std::fmt::Write as _;
 use std::fs;
@@ -18,10 +18,10 @@ const LINE: f64 = 20.0;
 const BAR: f64 = 14.0;
 const TOP: f64 = 36.0;
 
-/// Draws the chart again from `benches/README.md`.
+/// Draws the chart again from `benches/results.md`.
 pub(crate) fn write() -> Result<(), String> {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR"));
-    let results = fs::read_to_string(folder.join("README.md")).map_err(|error| error.to_string())?;
+    let results = fs::read_to_string(folder.join("results.md")).map_err(|error| error.to_string())?;
     fs::write(folder.join("calls.svg"), draw(&results)?).map_err(|error| error.to_string())
 }
 
@@ -81,7 +81,7 @@ mod tests {
 
     #[test]
     fn the_chart_shows_the_results() {
-        let svg = draw(include_str!("../README.md")).unwrap();
+        let svg = draw(include_str!("../results.md")).unwrap();
         assert_eq!(svg, include_str!("../calls.svg"), "run the benchmark with `--chart`");
         assert_eq!(svg.matches("<rect").count(), WORKLOADS * CACHES);
     }

@@ -1,4 +1,4 @@
-//! Writes the results between two marker comments in `benches/README.md`, and the main ones in the
+//! Writes the results between two marker comments in `benches/results.md`, and the main ones in the
 //! project's README.
 
 use std::fs;
@@ -24,7 +24,7 @@ const HEADLINES: [(&str, &str, &str); 7] = [
 
 /// Replaces all results, or only the sections of the report.
 pub(crate) fn write(report: &str, is_complete: bool) -> Result<(), String> {
-    let results = edit("README.md", |text| {
+    let results = edit("results.md", |text| {
         let report = if is_complete { report.to_owned() } else { merged(between_markers(text)?, report) };
         replaced(text, &report)
     })?;
@@ -126,13 +126,13 @@ mod tests {
     }
 
     #[test]
-    fn both_readmes_have_the_same_figures() {
+    fn the_readme_has_the_figures_of_the_results() {
         let shown = between_markers(include_str!("../../README.md")).unwrap();
-        assert_eq!(shown.trim(), headlines(include_str!("../README.md")).unwrap());
+        assert_eq!(shown.trim(), headlines(include_str!("../results.md")).unwrap());
     }
 
     #[test]
-    fn the_readme_has_the_markers() {
-        assert!(replaced(include_str!("../README.md"), "").is_some());
+    fn the_results_have_the_markers() {
+        assert!(replaced(include_str!("../results.md"), "").is_some());
     }
 }
