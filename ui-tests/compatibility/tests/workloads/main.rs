@@ -115,7 +115,7 @@ fn no_workload_is_worse_than_recorded() {
     // An earlier release is only measured.
     assert!(
         faults.is_empty() || column != TODAY,
-        "see `Workloads` in CONTRIBUTING.md:\n{}",
+        "see `Workloads` in tests/README.md:\n{}",
         faults.join("\n")
     );
 }
