@@ -2,6 +2,12 @@
 //!
 //! [`sharing`](crate::sharing) says when to use one. The feature `redis` adds `RedisBus`.
 //! `hydracache-cluster` has a bus over NATS, and `hydracache-db` one over a table.
+//!
+//! # Your own bus
+//!
+//! If you write your own bus, implement `progress`, so that the cache notices when the bus cannot be read.
+//! Also give `publish` a timeout. If it hangs, callers get `NotConfirmed` after 10 s, and the cache calls it
+//! again after 20 s. If a `replay` takes over 10 s, the cache is flushed.
 
 #[cfg(feature = "redis")]
 pub use hydracache_cluster_clients::RedisBus;

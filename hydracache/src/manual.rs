@@ -20,17 +20,29 @@ macro_rules! pages {
     ($($folder:ident)/+:) => {};
 }
 
-pages!(docs: glossary, guarantees);
+pages!(docs: design, glossary, guarantees);
 
 /// The rules of each feature.
 pub mod reference {
     pages!(docs/reference:
-        attributes, audit, browser, bulk, disk, drivers, keys, limits, loading, loads, manual_api, memory, moving_over,
-        nested, problems, replicas, rows, settings, sharing, values
+        attributes, audit, browser, bulk, disk, drivers, keys, limits, loads, memory, moving_over,
+        nested, problems, replicas, rows, settings, sharing, stale_values, values
     );
+
+    #[doc(hidden)]
+    #[deprecated(since = "0.1.25", note = "this page is now part of `problems`")]
+    pub mod loading {}
+
+    #[doc(hidden)]
+    #[deprecated(since = "0.1.25", note = "this page is now part of the documentation of `HydraCache`")]
+    pub mod manual_api {}
 }
 
 /// Running Redis, a cluster or a database with the cache, and upgrading.
 pub mod operations {
-    pages!(docs/operations: cluster, databases, older_releases, redis, upgrading);
+    pages!(docs/operations: cluster, databases, redis, upgrading);
+
+    #[doc(hidden)]
+    #[deprecated(since = "0.1.25", note = "this page is now part of `upgrading`")]
+    pub mod older_releases {}
 }

@@ -8,7 +8,7 @@ mod from_others;
 mod to_memoize;
 
 /// The sections whose other side is not run.
-const ONLY_OUR_SIDE: [&str; 4] = ["Version 0.x", "From `memoize`", "From Spring", "From FusionCache"];
+const ONLY_OUR_SIDE: [&str; 2] = ["From Spring", "From FusionCache"];
 
 #[test]
 fn all_rust_code_of_the_tables_is_tested() {

@@ -1,4 +1,4 @@
-//! The traffic of the leader in large clusters. `docs/operations/cluster.md` has the figures and the command.
+//! The traffic of the leader in large clusters. `benches/README.md` has the figures and the command.
 //!
 //! Unlike in `world`, messages keep their order, as on a connection. Computing and disks take no time, so the
 //! figures say what a load demands, not what a machine achieves.

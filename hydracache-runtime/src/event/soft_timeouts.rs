@@ -1,7 +1,7 @@
 //! Whether the loads of a function tend to miss their soft timeout.
 
 /// So many timely answers make up for one soft timeout. The debt grows if over a quarter of the loads are
-/// late.
+/// late. It fluctuates, so a source with only a fifth of late loads occasionally counts as late too.
 const ANSWERS_PER_TIMEOUT: u64 = 3;
 
 /// The recent soft timeouts of a function. The `limit` of each method is `max_extra_loads`.

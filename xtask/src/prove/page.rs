@@ -46,7 +46,7 @@ stale if it returns an older version than the promise allows at its beginning.
 |---|---|---|
 {promises}
 A race tries only the schedules that occur. `cargo xtask soak` also runs the models of the engine and the
-simulator of the cluster. The page [guarantees](docs/guarantees.md) says what is not promised.
+simulator of the cluster. [Stale values](docs/reference/stale_values.md) says what is not promised.
 
 ## How to repeat it
 

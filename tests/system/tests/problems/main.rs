@@ -127,11 +127,8 @@ fn each_kind_is_in_the_table_and_in_the_manual() {
             kind == "TwoBodies" || ROWS.iter().any(|row| row.kind == kind),
             "{kind} needs a row in `table.rs`"
         );
-        let pages = [
-            include_str!("../../../../docs/reference/problems.md"),
-            include_str!("../../../../docs/reference/loading.md"),
-        ];
-        assert!(pages.iter().any(|page| page.contains(&name)), "the manual lacks {name}");
+        let page = include_str!("../../../../docs/reference/problems.md");
+        assert!(page.contains(&name), "the manual lacks {name}");
     }
 }
 
