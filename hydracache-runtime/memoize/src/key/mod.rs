@@ -7,12 +7,15 @@ mod leaf;
 
 use std::hash::{Hash, Hasher};
 
+#[cfg(test)]
+pub(crate) use self::leaf::StoredLeaf;
 pub use self::leaf::{Leaf, OtherLeaf, Referent};
 
 /// A key in a table.
-pub trait StoredKey: Hash + Eq + Send + Sync + 'static {}
-
-impl<T: Hash + Eq + Send + Sync + 'static> StoredKey for T {}
+pub trait StoredKey: Hash + Eq + Send + Sync + 'static {
+    /// Whether it consists only of strings and small plain values. The optimiser turns this into a constant.
+    fn is_cheap_to_compare() -> bool;
+}
 
 /// The borrowed arguments of a call, or a part of them.
 pub trait Key: Hash {
@@ -36,6 +39,13 @@ impl<K: Key> Key for Option<K> {
 
     fn to_stored(&self) -> Self::Stored {
         self.as_ref().map(K::to_stored)
+    }
+}
+
+impl<K: StoredKey> StoredKey for Option<K> {
+    #[inline(always)]
+    fn is_cheap_to_compare() -> bool {
+        K::is_cheap_to_compare()
     }
 }
 
@@ -74,6 +84,20 @@ impl<T: Hash> Hash for List<T> {
     }
 }
 
+impl<K: StoredKey> StoredKey for List<K> {
+    #[inline(always)]
+    fn is_cheap_to_compare() -> bool {
+        false
+    }
+}
+
+impl StoredKey for () {
+    #[inline(always)]
+    fn is_cheap_to_compare() -> bool {
+        true
+    }
+}
+
 impl Key for () {
     type Stored = ();
 
@@ -88,6 +112,13 @@ impl Key for () {
 
 macro_rules! tuple_key {
     ($($part:ident $index:tt),*) => {
+        impl<$($part: StoredKey),*> StoredKey for ($($part,)*) {
+            #[inline(always)]
+            fn is_cheap_to_compare() -> bool {
+                $($part::is_cheap_to_compare())&&*
+            }
+        }
+
         impl<$($part: Key),*> Key for ($($part,)*) {
             type Stored = ($($part::Stored,)*);
 

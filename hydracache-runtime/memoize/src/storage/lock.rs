@@ -34,7 +34,7 @@ pub(super) trait Protected {
 pub(super) enum Locks<T> {
     /// Costs one atomic operation instead of two.
     Exclusive(PerShard<SpinMutex<T>>),
-    /// Lets threads compare long keys and clone large values in parallel. Poisoning is ignored, because a
+    /// Lets threads compare complex keys and clone large values in parallel. Poisoning is ignored, because a
     /// panic in the user's code can only lose entries.
     Shared(PerShard<RwLock<T>>),
 }

@@ -3,6 +3,7 @@
 mod arguments;
 mod audit;
 mod capacity;
+mod comparison;
 mod conditions;
 mod context;
 mod environment;
