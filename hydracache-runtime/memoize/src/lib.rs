@@ -10,6 +10,7 @@ mod audit;
 mod cached_reads;
 mod call;
 mod context;
+mod downcast;
 mod environment;
 mod key;
 mod output;

@@ -22,6 +22,7 @@ pub(crate) struct Level(RecursionId);
 
 impl Level {
     /// `None` if the call cannot be tracked.
+    #[inline]
     pub(crate) fn enter(site: &'static Site) -> Option<Self> {
         // Beginning or ending a recursion takes a lock that must come before those of shards.
         if is_any_lock_held() {
@@ -48,6 +49,7 @@ impl Drop for Level {
     }
 }
 
+#[inline]
 fn leave_outermost() {
     STACK.with(|stack| {
         let frame = stack.pop();

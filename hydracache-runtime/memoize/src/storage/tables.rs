@@ -10,6 +10,7 @@ use std::sync::OnceLock;
 
 use super::table::{AnyTable, Shrinking, Table};
 use super::{Garbage, RecursionId};
+use crate::downcast::has_vtable_of;
 use crate::key::StoredKey;
 use crate::output::Value;
 use crate::stats::MemoizeStats;
@@ -32,6 +33,7 @@ struct Instance<I, K, V> {
 }
 
 impl Link {
+    #[inline]
     fn new<I: 'static, K: StoredKey, V: Value>(capacity: usize) -> Self {
         let instance = Instance::<I, K, V> { table: Table::new(capacity), marker: PhantomData };
         let instance = &*Box::leak(Box::new(instance));
@@ -53,6 +55,26 @@ impl Tables {
     /// The table of the instance `I`. `capacity` is called only if it has none yet.
     #[inline(always)]
     pub(crate) fn of_instance<I: 'static, K: StoredKey, V: Value>(
+        &self,
+        capacity: impl Fn() -> usize,
+    ) -> &'static Table<K, V> {
+        let mut place = &self.first;
+        while let Some(link) = place.get() {
+            if has_vtable_of::<Instance<I, K, V>>(link.instance) {
+                let Some(instance) = <dyn Any>::downcast_ref::<Instance<I, K, V>>(link.instance) else {
+                    break;
+                };
+                return &instance.table;
+            }
+            place = &link.next;
+        }
+        self.search::<I, K, V>(capacity)
+    }
+
+    /// This and [`Link::new`] are `#[inline]` only to have the vtable of their caller.
+    #[cold]
+    #[inline]
+    fn search<I: 'static, K: StoredKey, V: Value>(
         &self,
         capacity: impl Fn() -> usize,
     ) -> &'static Table<K, V> {
