@@ -2,7 +2,7 @@
 
 use std::cell::Cell;
 
-// No thread-local of this crate has a destructor, so memoized functions still work while a thread exits.
+// No thread-local that a call needs has a destructor, so memoized functions still work while a thread exits.
 thread_local!(static CACHED_READS: Cell<u32> = const { Cell::new(0) });
 
 /// Keeps the memoized calls that are running on this thread from storing their results.

@@ -68,6 +68,9 @@ impl Borrowed {
         if self.metadata != piece.metadata {
             return None;
         }
+        if (self.start, self.end) == (piece.start, piece.end) {
+            return Some(Position::WHOLE);
+        }
         // A piece that is over 4 GB away from an end counts as another context, which only costs speed.
         let before = u32::try_from(piece.start.checked_sub(self.start)?).ok()?;
         let after = u32::try_from(self.end.checked_sub(piece.end)?).ok()?;
@@ -75,8 +78,10 @@ impl Borrowed {
     }
 
     /// A value of another type in the same memory can change, if it is in a `RefCell` or a `Mutex`.
+    #[inline]
     pub(super) fn has_type_of(&self, other: &Self) -> bool {
-        self.item_size == other.item_size && self.type_name == other.type_name
+        let has_same_name = ptr::eq(self.type_name, other.type_name) || self.type_name == other.type_name;
+        has_same_name && self.item_size == other.item_size
     }
 }
 

@@ -1,15 +1,17 @@
 //! The option `context`: arguments that are known by their address instead of their value.
 //!
 //! What a running call has borrowed can neither change nor be freed. So until that call ends, an address
-//! inside it stands for one value. Each thread lists what its running calls have borrowed, and drops a table
-//! as soon as one of the borrows that it relies on ends.
+//! inside it stands for one value. Each thread lists what its running calls have borrowed, and empties a
+//! table as soon as one of the borrows that it relies on ends.
 //!
 //! - `borrowed`: the memory behind a reference.
 //! - `borrows`: the list of a thread, which decides which table a call uses.
+//! - `spare`: the empty tables that a thread keeps for its next inputs.
 //! - `table`: the results of one function for one context.
 
 mod borrowed;
 mod borrows;
+mod spare;
 mod table;
 
 pub use self::borrowed::{Borrowed, OtherReference, Reference};

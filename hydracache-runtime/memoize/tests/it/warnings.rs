@@ -184,3 +184,32 @@ fn many_contexts_that_reuse_results_are_not_reported() {
     }
     assert_eq!(warnings_of("many_contexts", "HYDRACACHE_AUDIT", "off"), [""; 0]);
 }
+
+#[test]
+fn many_leaves_in_a_row_are_not_reported() {
+    #[memoize(context(node))]
+    fn size(node: &Node) -> u32 {
+        1 + node.0.iter().map(|child| size(child)).sum::<u32>()
+    }
+    if is_child() {
+        let leaves = (0..1_500).map(|_| Rc::new(Node(Vec::new()))).collect();
+        return assert_eq!(size(&Node(vec![Rc::new(Node(leaves))])), 1_502);
+    }
+    assert_eq!(warnings_of("many_leaves", "HYDRACACHE_AUDIT", "off"), [""; 0]);
+}
+
+#[test]
+fn a_reused_table_resets_the_count_like_a_new_one() {
+    /// One walk stays below the limit, and two exceed it.
+    #[memoize(context(node))]
+    fn visits(node: &Node, walks: u32) -> u32 {
+        let once = 1 + node.0.iter().map(|child| visits(child, 1)).sum::<u32>();
+        if walks == 1 { once } else { once + visits(node, walks - 1) }
+    }
+    if is_child() {
+        let parent_of_a_leaf = Rc::new(Node(vec![Rc::new(Node(Vec::new()))]));
+        let root = Node(vec![Rc::new(Node(vec![parent_of_a_leaf; 375]))]);
+        return assert_eq!([2, 2, 2].map(|walks| visits(&root, walks)), [1_504; 3]);
+    }
+    assert_eq!(warnings_of("a_reused_table", "HYDRACACHE_AUDIT", "off"), [""; 0]);
+}

@@ -81,3 +81,49 @@ fn a_recursion_is_memoized_while_its_thread_exits() {
     });
     assert_eq!(receiver.recv(), Ok((89, 11)));
 }
+
+/// A thread reuses the table, and each input has the address of the one before.
+#[test]
+fn no_result_survives_into_the_next_input() {
+    #[memoize(context(numbers))]
+    fn sum(numbers: &[u32], detours: u8, panics: bool) -> u32 {
+        count_load();
+        let total = match numbers {
+            _ if detours > 0 => sum(numbers, detours - 1, false),
+            [only] => *only,
+            _ => numbers.chunks(1).map(|piece| sum(piece, 0, false)).sum(),
+        };
+        if panics { resume_unwind(Box::new(())) } else { total }
+    }
+    fn solve_all() {
+        let mut numbers = [0; 1_000];
+        // The table of the long input is too large to keep its memory.
+        for length in [3, 1_000, 3] {
+            for (number, panics) in [(1, false), (2, false), (3, true), (4, false)] {
+                numbers.fill(number);
+                let input = &numbers[..length as usize];
+                let outcome = with_loads(|| catch_unwind(|| sum(input, 1, panics)).ok());
+                assert_eq!(outcome, ((!panics).then_some(number * length), length + 2));
+            }
+        }
+    }
+    #[memoize(context(name))]
+    fn inside_another_context(name: &str) -> usize {
+        solve_all();
+        name.len()
+    }
+    solve_all();
+    inside_another_context("outer");
+}
+
+#[test]
+fn a_reused_table_keeps_its_results_across_another_context() {
+    #[memoize(context(text))]
+    fn length(text: &str, cut: Option<usize>) -> usize {
+        count_load();
+        let Some(cut) = cut else { return text.len() };
+        length(&text[cut..], None) + length(&text.repeat(2), None) + length(&text[cut..], None)
+    }
+    let outcomes = [0, 0, 1, 1].map(|cut| with_loads(|| length("abc", Some(cut))));
+    assert_eq!(outcomes, [(12, 3), (12, 3), (10, 3), (10, 3)]);
+}
