@@ -45,7 +45,11 @@ fn run() -> Result<(), String> {
     match arguments::parse(env::args_os().skip(1)).map_err(|error| error.to_string())? {
         Command::Help => print!("{}", arguments::help()),
         Command::Chart => chart::write()?,
-        Command::Limits => rows::shapes::limits::check()?,
+        Command::Limits => {
+            let mut lines = rows::shapes::limits::count()?;
+            lines.extend(rows::blocking::limits::count()?);
+            rows::limits::check(&lines)?;
+        }
         Command::CountedShape(name) => rows::shapes::limits::run_counted(&name)?,
         Command::BlockingSample { case, library } => rows::blocking::print_sample(&case, &library)?,
         Command::Counted { contestant, operations } => {

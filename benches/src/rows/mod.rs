@@ -15,6 +15,7 @@ mod hit;
 mod hit_ratio;
 pub(crate) mod instructions;
 mod large_value;
+pub(crate) mod limits;
 mod memory;
 mod miss;
 mod overtaken;

@@ -22,11 +22,12 @@ pub(super) struct Case {
 pub(super) struct Sample {
     /// The time of one operation.
     pub(super) nanos: f64,
+    pub(super) operations: u64,
     /// The sum of the results.
     pub(super) checksum: u64,
 }
 
-pub(super) const CASES: [Case; 11] = [
+pub(super) const CASES: [Case; 12] = [
     Case { name: "a hit with a number", run: |of| hits(&numbers(1_000), |&key| (of.number)(key)) },
     Case { name: "a hit with a string", run: |of| hits(&strings(1_000), |key| (of.string)(key)) },
     Case { name: "a hit with a struct of five fields", run: |of| hits(&queries(1_000), of.query) },
@@ -34,11 +35,15 @@ pub(super) const CASES: [Case; 11] = [
     Case { name: "a hit among 300,000 entries", run: hits_in_a_large_table },
     Case {
         name: "a hit with a number, 2 threads",
-        run: |of| hits_on_two_threads(&numbers(1_000), |&key| (of.number)(key)),
+        run: |of| hits_on_threads(2, &numbers(1_000), |&key| (of.number)(key)),
     },
     Case {
         name: "a hit of one string, 2 threads",
-        run: |of| hits_on_two_threads(&strings(1), |key| (of.string)(key)),
+        run: |of| hits_on_threads(2, &strings(1), |key| (of.string)(key)),
+    },
+    Case {
+        name: "a hit of one string, 8 threads",
+        run: |of| hits_on_threads(8, &strings(1), |key| (of.string)(key)),
     },
     Case { name: "a miss with a number", run: |of| misses(&numbers(10_000), |&key| (of.number)(key)) },
     Case { name: "a miss with a string", run: |of| misses(&strings(10_000), |key| (of.string)(key)) },
@@ -63,9 +68,9 @@ fn hits_in_a_large_table(library: &Library) -> Sample {
     timed_hits(&keys, call)
 }
 
-/// The time that a call takes its thread.
-fn hits_on_two_threads<K: Sync>(keys: &[K], call: impl Fn(&K) -> u64 + Sync) -> Sample {
-    let start = Barrier::new(2);
+/// The time that a call takes its thread on average, including the wait for a core.
+fn hits_on_threads<K: Sync>(threads: usize, keys: &[K], call: impl Fn(&K) -> u64 + Sync) -> Sample {
+    let start = Barrier::new(threads);
     let work = || {
         sum(keys.iter(), &call);
         start.wait();
@@ -73,15 +78,21 @@ fn hits_on_two_threads<K: Sync>(keys: &[K], call: impl Fn(&K) -> u64 + Sync) -> 
         timed(5 * HITS, 0, || sum(keys.iter().cycle().take(5 * HITS), &call))
     };
     thread::scope(|scope| {
-        let other = scope.spawn(work);
-        let own = work();
-        let other = other.join().expect("its calls are hits");
-        Sample { nanos: own.nanos.midpoint(other.nanos), checksum: own.checksum.wrapping_add(other.checksum) }
+        let others: Vec<_> = (1..threads).map(|_| scope.spawn(work)).collect();
+        let mut all = work();
+        for other in others {
+            let other = other.join().expect("its calls are hits");
+            all.nanos += other.nanos;
+            all.operations += other.operations;
+            all.checksum = all.checksum.wrapping_add(other.checksum);
+        }
+        all.nanos /= as_f64(threads as u64);
+        all
     })
 }
 
 fn misses<K>(keys: &[K], call: impl Fn(&K) -> u64) -> Sample {
-    timed(keys.len(), keys.len(), || sum(keys.iter(), call))
+    timed(keys.len(), keys.len(), || sum(keys.iter(), &call))
 }
 
 fn recursion(library: &Library) -> Sample {
@@ -91,17 +102,28 @@ fn recursion(library: &Library) -> Sample {
 }
 
 fn timed_hits<K>(keys: &[K], call: impl Fn(&K) -> u64) -> Sample {
-    timed(HITS, 0, || sum(keys.iter().cycle().take(HITS), call))
+    timed(HITS, 0, || sum(keys.iter().cycle().take(HITS), &call))
 }
 
 /// Panics unless the bodies run exactly `loads` times.
-pub(super) fn timed(operations: usize, loads: usize, work: impl FnOnce() -> u64) -> Sample {
+pub(super) fn timed(operations: usize, loads: usize, work: impl Fn() -> u64) -> Sample {
     LOADS.set(0);
     let start = Instant::now();
-    let checksum = black_box(work());
+    let checksum = measured(&work);
     let elapsed = start.elapsed();
     assert_eq!(LOADS.get(), loads, "the runs of the body");
-    Sample { nanos: nanos(elapsed) / as_f64(operations as u64), checksum }
+    let operations = operations as u64;
+    Sample { nanos: nanos(elapsed) / as_f64(operations), operations, checksum }
+}
+
+/// The function in which valgrind counts.
+pub(super) fn measured_function() -> &'static str {
+    std::any::type_name_of_val(&measured)
+}
+
+#[inline(never)]
+fn measured(work: &dyn Fn() -> u64) -> u64 {
+    black_box(work())
 }
 
 fn sum<'a, K: 'a>(keys: impl Iterator<Item = &'a K>, call: impl Fn(&K) -> u64) -> u64 {

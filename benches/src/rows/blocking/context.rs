@@ -12,7 +12,7 @@ use crate::number::short;
 use crate::rounds::{Effort, named};
 use crate::table::Section;
 
-const CONTEXT: &str = "`context`";
+pub(super) const CONTEXT: &str = "`context`";
 const BY_HAND: &str = "`FxHashMap` by hand";
 
 /// A line of the table.
@@ -22,8 +22,9 @@ struct Case {
     side: usize,
 }
 
-const CASES: [Case; 3] = [
+const CASES: [Case; 4] = [
     Case { name: "one grid of 300 × 300", grids: 1, side: 300 },
+    Case { name: "50 grids of 60 × 60", grids: 50, side: 60 },
     Case { name: "2,000 grids of 10 × 10", grids: 2_000, side: 10 },
     Case { name: "50,000 grids of 2 × 2", grids: 50_000, side: 2 },
 ];

@@ -6,6 +6,7 @@
 mod cases;
 pub(crate) mod context;
 mod libraries;
+pub(crate) mod limits;
 
 use std::env;
 use std::process::{Command, Stdio};
@@ -31,7 +32,7 @@ pub(crate) fn measure(effort: Effort) -> Section {
          `memoize` are then unbounded, and `memoize` has a table for each thread, without a lock. quick_cache uses \
          `get` and `insert`. Hits cycle through 1,000 keys, and a string has 20 bytes. Misses fill an empty table \
          with 10,000 keys. The recursion counts the paths through a grid of 300 × 300. Each sample runs in a new \
-         process.",
+         process. With more threads than cores, a time includes the wait for a core.",
     );
     let ratio_title = format!("{MEMOIZE} ÷ {PLAIN_CACHED}");
     let mut header = vec!["nanoseconds"];
@@ -56,7 +57,7 @@ fn take_turns<const N: usize>(case: &str, libraries: [&'static str; N], effort: 
     let mut first_checksum = None;
     for _ in 0..rounds {
         for figures in &mut all {
-            let Sample { nanos, checksum } = sample_in_child(case, figures.name);
+            let Sample { nanos, checksum, .. } = sample_in_child(case, figures.name);
             assert_eq!(checksum, *first_checksum.get_or_insert(checksum), "{}: {case}", figures.name);
             figures.samples.push(nanos);
         }
@@ -73,16 +74,20 @@ fn sample_in_child(case: &str, library: &str) -> Sample {
 }
 
 fn parse(line: &str) -> Option<Sample> {
-    let (nanos, checksum) = line.trim().split_once(' ')?;
-    Some(Sample { nanos: nanos.parse().ok()?, checksum: checksum.parse().ok()? })
+    let mut words = line.split_whitespace();
+    Some(Sample {
+        nanos: words.next()?.parse().ok()?,
+        operations: words.next()?.parse().ok()?,
+        checksum: words.next()?.parse().ok()?,
+    })
 }
 
 pub(crate) fn print_sample(case: &str, library: &str) -> Result<(), String> {
-    let Sample { nanos, checksum } = match context::sample(case, library) {
+    let Sample { nanos, operations, checksum } = match context::sample(case, library) {
         Some(sample) => sample,
         None => sample(case, library)?,
     };
-    println!("{nanos} {checksum}");
+    println!("{nanos} {operations} {checksum}");
     Ok(())
 }
 
