@@ -86,6 +86,35 @@ async fn it_holds_without_a_connection_and_after_a_new_one() {
 }
 
 #[tokio::test]
+async fn trying_is_exact_with_a_connection_and_keeps_values_for_a_lease_without_one() {
+    for reports in [true, false] {
+        let all = Processes::new(reports);
+        all.read().await;
+        all.write().await;
+        assert!(all.here.try_catch_up_blocking().unwrap());
+        assert_eq!((all.read().await, all.here.stats().catch_up_failures), (1, 0), "reports: {reports}");
+
+        all.connection.disconnect();
+        all.write().await;
+        let caches = Runtime::builder().cache(all.here.clone()).named("local", HydraCache::local());
+        assert!(!caches.build().unwrap().try_catch_up().await.unwrap());
+        assert_eq!((all.read().await, all.here.stats().catch_up_failures), (1, 1), "reports: {reports}");
+        all.clock.advance(LEASE);
+        assert_eq!(all.read().await, 2, "reports: {reports}");
+    }
+}
+
+#[tokio::test]
+async fn a_runtime_tries_all_caches_even_after_an_error() {
+    let all = Processes::new(false);
+    let with_bus = HydraCache::local().invalidation_bus(InMemoryInvalidationBus::new(8));
+    let caches = Runtime::builder().cache(with_bus).named("shared", all.here.clone()).build().unwrap();
+    all.connection.disconnect();
+    assert_eq!(caches.try_catch_up().await.unwrap_err().kind(), ErrorKind::Configuration);
+    assert_eq!(all.here.stats().catch_up_failures, 1);
+}
+
+#[tokio::test]
 async fn a_later_call_does_not_take_the_value_of_an_earlier_load() {
     let all = Processes::new(false);
     let ((has_read, read), (finish, may_finish)) = (oneshot::channel(), oneshot::channel());
@@ -123,6 +152,7 @@ async fn a_value_in_memory_outlives_its_lease_while_all_that_it_was_made_of_is_u
 #[tokio::test]
 async fn a_cache_with_a_bus_cannot_and_one_without_others_need_not() {
     HydraCache::local().build().catch_up().await.unwrap();
+    assert!(HydraCache::local().build().try_catch_up().await.unwrap());
     let with_bus = HydraCache::local().invalidation_bus(InMemoryInvalidationBus::new(8)).build();
     let error = with_bus.catch_up().await.unwrap_err();
     assert!(error.kind() == ErrorKind::Configuration && error.to_string().contains("second tier"), "{error}");

@@ -126,6 +126,7 @@ impl Engine {
         let backlog = self.backlog().unwrap_or_default();
         stats.distributed_invalidations_replaced = backlog.replaced;
         stats.unconfirmed_writes = backlog.unconfirmed;
+        stats.catch_up_failures = backlog.catch_up_failures;
         stats
     }
 

@@ -62,6 +62,11 @@ impl Insight {
                 "Writes that have returned before their invalidation was confirmed.",
                 |stats| stats.unconfirmed_writes,
             ),
+            counter(
+                "hydracache_catch_up_failures_total",
+                "Calls of catch_up and try_catch_up that got no answer in time.",
+                |stats| stats.catch_up_failures,
+            ),
             gauge("hydracache_bus_unpublished", "Invalidations that wait for the bus.", |engine| {
                 link(engine).map_or(0, Link::waiting)
             }),
@@ -128,7 +133,7 @@ impl Insight {
         let mut readable = family(
             "hydracache_bus_readable",
             Kind::Gauge,
-            "1 while the invalidation bus can be read, else 0.",
+            "1 while the invalidation bus can be read and accepts messages, else 0.",
         );
         let mut lag = family(
             "hydracache_bus_lag_seconds",

@@ -1,4 +1,4 @@
-//! `catch_up` for a cache with a bus: it waits for the subscription, and flushes if that fails.
+//! `catch_up` for a cache with a bus: it waits for the subscription, and may flush if that fails.
 
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
@@ -8,6 +8,7 @@ use crate::base::time::sleep::{first_of, system_sleep};
 use crate::engine::{Engine, Initiator};
 use crate::event::Count;
 use crate::sharing::bus::{CatchUp, ReadProgress};
+use crate::sharing::catch_up::Fallback;
 
 /// What the callers and the subscriber of one cache share.
 #[derive(Debug)]
@@ -17,6 +18,10 @@ pub(super) struct CatchingUp {
     timeout: Duration,
     /// The last call did not reach the end of the bus.
     has_failed: AtomicBool,
+    /// The number of flushes that calls have begun. Each flush is known by that number.
+    flushes_begun: AtomicU64,
+    /// The highest number of a finished flush.
+    last_flush: AtomicU64,
     /// The number of messages that could not be decoded. Each may have been an invalidation.
     undecodable: AtomicU64,
     /// How many of them a flush has covered.
@@ -29,6 +34,8 @@ impl CatchingUp {
             handle: PlainMutex::new(handle),
             timeout,
             has_failed: AtomicBool::new(false),
+            flushes_begun: AtomicU64::new(0),
+            last_flush: AtomicU64::new(0),
             undecodable: AtomicU64::new(0),
             covered: AtomicU64::new(0),
         }
@@ -44,22 +51,47 @@ impl CatchingUp {
         self.undecodable.fetch_add(1, Ordering::AcqRel);
     }
 
-    /// Makes every invalidation final here that the bus has accepted before this call.
-    pub(super) async fn run(&self, engine: &Engine, progress: Option<ReadProgress>) {
+    /// Makes every invalidation final here that the bus has accepted before this call. Returns `false` if it
+    /// has needed the fallback.
+    pub(super) async fn run(
+        &self,
+        engine: &Engine,
+        progress: Option<ReadProgress>,
+        fallback: Fallback,
+    ) -> bool {
+        let earlier_flushes = self.flushes_begun.load(Ordering::SeqCst);
+        let has_all = self.reach_end(progress).await;
+        let needs_flush = if has_all {
+            self.covered.load(Ordering::Acquire) < self.undecodable.load(Ordering::Acquire)
+        } else {
+            fallback == Fallback::Flush
+        };
+        // A flush that began after this call covers it. Another one would keep callers from sharing loads.
+        let is_covered = self.last_flush.load(Ordering::SeqCst) > earlier_flushes;
+        if needs_flush && !is_covered {
+            self.flush(engine);
+        }
+        has_all
+    }
+
+    async fn reach_end(&self, progress: Option<ReadProgress>) -> bool {
         // Only the first callers of an outage wait for the timeout.
         let is_down = self.has_failed.load(Ordering::Relaxed)
-            && progress.is_some_and(|progress| progress.problem().is_some());
+            && progress.is_some_and(|progress| progress.read_problem().is_some());
         let handle = Arc::clone(&self.handle.lock());
         let has_all = !is_down && first_of(handle.wait(), system_sleep(self.timeout)).await == Some(true);
         self.has_failed.store(!has_all, Ordering::Relaxed);
+        has_all
+    }
 
-        // The count is read before the flush, and recorded after it. So no call relies on an unfinished
+    fn flush(&self, engine: &Engine) {
+        // Both numbers are taken before the flush, and recorded after it. So no call relies on an unfinished
         // flush.
         let undecodable = self.undecodable.load(Ordering::Acquire);
-        if !has_all || self.covered.load(Ordering::Acquire) < undecodable {
-            engine.count(None, Count::BusFlush);
-            engine.flush(Initiator::Bus);
-            self.covered.fetch_max(undecodable, Ordering::AcqRel);
-        }
+        let number = self.flushes_begun.fetch_add(1, Ordering::SeqCst) + 1;
+        engine.count(None, Count::BusFlush);
+        engine.flush(Initiator::Bus);
+        self.last_flush.fetch_max(number, Ordering::SeqCst);
+        self.covered.fetch_max(undecodable, Ordering::AcqRel);
     }
 }

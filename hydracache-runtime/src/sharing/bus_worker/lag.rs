@@ -58,15 +58,23 @@ fn replace_hidden_outbox(engine: &Weak<Engine>, finding: Option<&Finding>) {
 fn flush(engine: &Weak<Engine>, progress: &ReadProgress, has_warned: bool) {
     with_engine(engine, |engine| {
         if !has_warned {
-            tracing::warn!(
-                cache = engine.config().name,
-                problem = progress.problem(),
-                "the invalidation bus could not be read for {:.1?}, so the cache is flushed that often; unless \
-                 the process was paused, check the connection and the login",
-                progress.max_lag()
-            );
+            warn(engine, progress);
         }
         engine.count(None, Count::BusFlush);
         engine.flush(Initiator::Bus);
     });
+}
+
+fn warn(engine: &Engine, progress: &ReadProgress) {
+    let (what, fix) = if progress.refusal().is_some() {
+        ("has accepted no message", "check the server")
+    } else {
+        ("could not be read", "unless the process was paused, check the connection and the login")
+    };
+    tracing::warn!(
+        cache = engine.config().name,
+        problem = progress.problem(),
+        "the invalidation bus {what} for {:.1?}, so the cache is flushed that often; {fix}",
+        progress.max_lag()
+    );
 }

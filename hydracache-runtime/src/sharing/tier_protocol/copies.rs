@@ -11,22 +11,27 @@ use crate::engine::{Engine, Initiator};
 use crate::entry::Entry;
 use crate::key::StoreKey;
 use crate::lease::{Near, SeenMarkers};
+use crate::sharing::catch_up::Fallback;
 
-/// Makes every invalidation final here that the tier has accepted before this call.
-pub(crate) async fn catch_up(engine: &Engine) {
-    let Some(tier) = second_tier(engine) else { return };
-    // Nobody reports the changes of copies without a lease, so this ends all that exist now.
-    tier.copies.caught_up.fetch_max(engine.validity.next_seq(), Ordering::AcqRel);
+/// Makes every invalidation final here that the tier has accepted before this call. Returns `false` if it has
+/// needed the fallback.
+pub(crate) async fn catch_up(engine: &Engine, fallback: Fallback) -> bool {
+    let Some(tier) = second_tier(engine) else { return true };
+    let began = engine.validity.next_seq();
     // When a read returns, the earlier changes have been reported, but only under the lease of that read.
     // Copies under the lease of an earlier connection may have missed some.
     let read = tier.call(tier.config.tier.read(None, &[tier.names.all()])).await;
-    let may_miss_changes = match read {
+    let may_miss_changes = match &read {
         Ok(read) => tier.near.has_lease_besides(read.lease.as_ref()),
+        Err(_) if fallback == Fallback::GiveUp => return false,
         Err(_) => true,
     };
+    // Nobody reports the changes of copies without a lease, so this ends all from before the call.
+    tier.copies.caught_up.fetch_max(began, Ordering::AcqRel);
     if may_miss_changes {
         engine.flush(Initiator::Node(super::invalidations::TIER));
     }
+    read.is_ok()
 }
 
 /// The copy of the entry itself, and those of the values that it was made of.
