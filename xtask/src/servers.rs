@@ -127,12 +127,19 @@ pub(crate) fn has_program(name: &str) -> bool {
     program::first_of(&[name]).is_some()
 }
 
-/// The variable for the tests of Valkey. They start servers of their own, so they get the program.
-fn valkey() -> anyhow::Result<Option<(&'static str, String)>> {
-    if !conda::VALKEY.provide()? {
-        return Ok(None);
+/// The variables for the tests of Valkey and Redis 6. They start their own servers, so they get the programs.
+fn redis_variants() -> anyhow::Result<Vec<(&'static str, String)>> {
+    let mut variables = Vec::new();
+    for (variable, package) in
+        [("HYDRACACHE_TEST_VALKEY", conda::VALKEY), ("HYDRACACHE_TEST_REDIS_6", conda::REDIS_6)]
+    {
+        if package.provide()?
+            && let Some(path) = package.program()
+        {
+            variables.push((variable, path.display().to_string()));
+        }
     }
-    Ok(conda::VALKEY.program().map(|path| ("HYDRACACHE_TEST_VALKEY", path.display().to_string())))
+    Ok(variables)
 }
 
 /// The running servers. Dropping this stops them. The default has none.
@@ -170,14 +177,14 @@ impl Servers {
             println!("{}: started, {url}", kind.name);
             variables.push((kind.variable, url));
         }
-        variables.extend(valkey()?);
+        variables.extend(redis_variants()?);
         Ok(Self { variables, _keepers: keepers })
     }
 
     /// Starts nothing, but installs Redis and Valkey for tests that start their own.
     pub(crate) fn for_own_redis() -> anyhow::Result<Self> {
         install(&[&REDIS])?;
-        Ok(Self { variables: valkey()?.into_iter().collect(), _keepers: Vec::new() })
+        Ok(Self { variables: redis_variants()?, _keepers: Vec::new() })
     }
 
     /// As [`start`](Self::start), for ChromeDriver alone.

@@ -25,18 +25,23 @@ fn it_waits_for_a_late_subscription_and_does_not_flush() {
         let [writer, reader] = [&server.url(), &valve.proxy.url].map(|url| replica(url));
         run(async {
             reader.catch_up().await.unwrap();
-            store(&reader, "row").await;
-            valve.close().await;
-            writer.invalidate_key("row").await.unwrap();
-            let caller = reader.clone();
-            let call = tokio::task::spawn_blocking(move || caller.catch_up_blocking());
-            for _ in 0..3 {
-                valve.until_next_read().await;
+            for earlier_messages in [0, 2, 30, 30, 0] {
+                store(&reader, "row").await;
+                valve.close().await;
+                for _ in 0..earlier_messages {
+                    writer.invalidate_key("other").await.unwrap();
+                }
+                writer.invalidate_key("row").await.unwrap();
+                let caller = reader.clone();
+                let call = tokio::task::spawn_blocking(move || caller.catch_up_blocking());
+                for _ in 0..3 {
+                    valve.until_next_read().await;
+                }
+                assert!(!call.is_finished() && reader.contains_key("row").await);
+                valve.open();
+                call.await.unwrap().unwrap();
+                assert_eq!((reader.contains_key("row").await, reader.stats().flushes), (false, 0));
             }
-            assert!(!call.is_finished() && reader.contains_key("row").await);
-            valve.open();
-            call.await.unwrap().unwrap();
-            assert_eq!((reader.contains_key("row").await, reader.stats().flushes), (false, 0));
         });
     });
 }
@@ -81,6 +86,24 @@ fn calls_share_requests_write_nothing_and_open_no_connection() {
         assert!(requests < 15, "{requests} commands");
         assert_eq!((last_number(&server), proxy.connections()), before);
         assert_eq!(reader.stats().flushes, 0);
+    });
+}
+
+#[test]
+fn a_call_costs_one_command() {
+    let _turn = turn();
+    let Some(server) = Server::start() else { return };
+    let reader = replica(&server.url());
+    // Each read of the subscription has an `XREVRANGE` too.
+    let commands = || calls(&server, "xrevrange").saturating_sub(calls(&server, "xread"));
+    run(async {
+        reader.catch_up().await.unwrap();
+        let before = commands();
+        for _ in 0..50 {
+            reader.catch_up().await.unwrap();
+        }
+        let sent = commands() - before;
+        assert!((45..=55).contains(&sent), "{sent} commands");
     });
 }
 

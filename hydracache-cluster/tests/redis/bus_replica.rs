@@ -5,8 +5,10 @@ use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::time::Duration;
 
 use hydracache_cluster::RedisBus;
+use hydracache_runtime::insight::Insight;
 use hydracache_runtime::{
-    CacheInvalidationFrame, CacheInvalidationMessage, CacheOptions, HydraCache, LocalBuilder,
+    CacheInvalidationFrame, CacheInvalidationMessage, CacheOptions, HydraCache, HydraCacheRegistry,
+    LocalBuilder,
 };
 use test_tools::wait::until;
 
@@ -61,6 +63,34 @@ pub(crate) fn append(server: &Server, entries: impl IntoIterator<Item = (String,
 pub(crate) fn last_number(server: &Server) -> u64 {
     let newest = server.command(&["XREVRANGE", STREAM, "+", "-", "COUNT", "1"]);
     newest.lines().find_map(|line| line.strip_prefix("0-")).unwrap().parse().unwrap()
+}
+
+/// What operators see of a replica.
+pub(crate) struct Monitor(Arc<Insight>);
+
+impl Monitor {
+    pub(crate) fn of(cache: &HydraCache) -> Self {
+        Self(Insight::start(&HydraCacheRegistry::new().with_cache("main", cache.clone())))
+    }
+
+    pub(crate) fn health(&self) -> String {
+        format!("{:?}", self.0.health())
+    }
+
+    pub(crate) async fn until_health_says(&self, parts: &[&str]) {
+        until(&format!("the health report says {parts:?}"), async || {
+            let health = self.health();
+            parts.iter().all(|part| health.contains(part))
+        })
+        .await;
+    }
+
+    /// Fails unless the value is a whole number.
+    pub(crate) fn metric(&self, name: &str) -> u64 {
+        let all = self.0.measurements();
+        let family = all.iter().find(|family| family.name == name).unwrap();
+        family.samples[0].value.to_string().parse().unwrap()
+    }
 }
 
 /// A proxy that can keep messages from a subscription. All other commands still pass.

@@ -48,6 +48,14 @@ impl Server {
         Self::with(tempfile::tempdir().unwrap(), &[])
     }
 
+    /// As [`start`](Self::start), with a version that is too old for a bus.
+    pub(crate) fn redis_6() -> Option<Self> {
+        let usual = PROGRAM.replace(Some(servers::server("HYDRACACHE_TEST_REDIS_6")?));
+        let server = Self::start();
+        PROGRAM.set(usual);
+        server
+    }
+
     /// As [`start`](Self::start), with extra arguments and the folder of the server.
     pub(crate) fn with(folder: TempDir, arguments: &[&str]) -> Option<Self> {
         let arguments: Vec<String> = arguments.iter().map(|argument| (*argument).to_owned()).collect();
@@ -141,7 +149,8 @@ impl Server {
         until_blocking(&format!("{words:?} returns `{text}`"), has_text);
     }
 
-    fn try_command(&self, words: &[&str]) -> Option<String> {
+    /// `None` if the server closes the connection, or is not ready.
+    pub(crate) fn try_command(&self, words: &[&str]) -> Option<String> {
         let mut stream = TcpStream::connect((Ipv4Addr::LOCALHOST, self.port)).ok()?;
         stream.set_read_timeout(Some(Duration::from_secs(10))).ok()?;
         let mut text = format!("*{}\r\n", words.len());
@@ -177,9 +186,18 @@ fn spawn(port: u16, folder: &TempDir, arguments: &[String]) -> Option<Child> {
 
 /// How often the server has run a command.
 pub(crate) fn calls(server: &Server, command: &str) -> u64 {
+    statistic(server, command, "calls=")
+}
+
+/// How often the server has refused to run a command.
+pub(crate) fn rejected_calls(server: &Server, command: &str) -> u64 {
+    statistic(server, command, "rejected_calls=")
+}
+
+fn statistic(server: &Server, command: &str, label: &str) -> u64 {
     let all = server.command(&["INFO", "commandstats"]);
-    let Some((_, rest)) = all.split_once(&format!("cmdstat_{command}:calls=")) else { return 0 };
-    rest.split(',').next().unwrap().parse().unwrap()
+    let Some((_, rest)) = all.split_once(&format!("cmdstat_{command}:")) else { return 0 };
+    rest.split(',').find_map(|field| field.strip_prefix(label)).unwrap().parse().unwrap()
 }
 
 /// A prefix that no other test has.

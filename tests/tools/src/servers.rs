@@ -39,7 +39,10 @@ pub fn missing(what: &str, required: Required) {
 pub fn server(variable: &str) -> Option<String> {
     let address = env::var(variable).ok().filter(|address| !address.is_empty());
     if address.is_none() {
-        let is_in_debian = !matches!(variable, "HYDRACACHE_TEST_MYSQL" | "HYDRACACHE_TEST_VALKEY");
+        let is_in_debian = !matches!(
+            variable,
+            "HYDRACACHE_TEST_MYSQL" | "HYDRACACHE_TEST_REDIS_6" | "HYDRACACHE_TEST_VALKEY"
+        );
         missing(variable, if is_in_debian { Required::ByXtask } else { Required::InCi });
     }
     address

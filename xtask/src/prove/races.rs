@@ -78,7 +78,8 @@ pub(super) const RACES: &[Race] = &[
         name: "Redis bus",
         promise: "No read after `catch_up` is stale. A replica that only reads, without `catch_up`, flushes at most three times for a fault.",
         how: "Three processes are paused and replaced, while the stream is trimmed or deleted, Redis or Valkey \
-              restarts, or Sentinel replaces a killed primary.",
+              restarts or refuses writes, or Sentinel replaces a killed or a fenced primary. After a planned \
+              failover, reads count once the readers have found the new primary.",
         program: "redis",
         filter: "bus_race::no_read_is_stale",
         count: ("HYDRACACHE_BUS_FAULTS", "90"),

@@ -19,6 +19,7 @@ pub(crate) struct Package {
 }
 
 pub(super) const MYSQL: Package = Package::new("mysql-server=8.4", "mysqld");
+pub(super) const REDIS_6: Package = Package::new("redis-server=6", "redis-server");
 pub(super) const VALKEY: Package = Package::new("valkey-server=9", "valkey-server");
 
 impl Package {

@@ -22,6 +22,8 @@ use std::time::Duration;
 pub(crate) use reader::Applied;
 pub(crate) use reader::{Entry, Reader};
 pub(crate) use stamp::{Stamp, Stamps};
+#[cfg(feature = "redis")]
+pub(crate) use subscription::Subscription;
 pub(crate) use subscription::subscribe;
 
 /// How many of the last messages a reader passes on after a loss. They give the cache the positions of their

@@ -25,7 +25,7 @@ const MAX_RETRY_DELAY: Duration = Duration::from_secs(1);
 pub(crate) struct Subscription {
     deliveries: mpsc::Receiver<Delivery>,
     task: JoinHandle<()>,
-    progress: ReadProgress,
+    pub(crate) progress: ReadProgress,
     /// Both belong to what `recv` has returned last.
     made_before: Option<MadeBefore>,
     handed_over: Option<Applied>,

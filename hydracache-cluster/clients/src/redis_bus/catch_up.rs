@@ -3,16 +3,20 @@
 use std::sync::Arc;
 
 use async_trait::async_trait;
+use hydracache_runtime::ReadProgress;
 use hydracache_runtime::bus_support::CatchUp;
 use tokio::sync::{Notify, mpsc, oneshot, watch};
 use tokio::task::unconstrained;
 
-use super::entries::end_in;
+use super::entries::{NEARBY, end_in};
 use super::{PlantedBug, READ_TIMEOUT, Shared};
 use crate::background::Background;
-use crate::numbered_stream::{Applied, Place};
+use crate::numbered_stream::{Applied, Place, Subscription};
 use crate::redis_server::Link;
 use crate::time_limit::within;
+
+/// For how many requests the stream counts as busy after the cache was far behind.
+const BUSY_REQUESTS: u32 = 100;
 
 /// The answer to one request.
 #[derive(Debug, Clone, Copy)]
@@ -29,6 +33,7 @@ struct Goal {
 struct Calls {
     waiting: mpsc::UnboundedSender<oneshot::Sender<Goal>>,
     applied: watch::Receiver<Applied>,
+    progress: ReadProgress,
 }
 
 /// The task that sends the requests, one at a time.
@@ -37,18 +42,23 @@ struct Requests {
     applied: watch::Receiver<Applied>,
     alarm: Arc<Notify>,
     link: Option<Arc<Link>>,
+    /// How many further requests assume that the cache is far behind. Looking nearby first would cost those a
+    /// second round trip.
+    busy_requests: u32,
 }
 
 /// Starts the task for one subscription. It ends when the result is dropped.
 pub(super) fn start(
     shared: Arc<Shared>,
-    applied: watch::Receiver<Applied>,
-    alarm: Arc<Notify>,
+    subscription: &Subscription,
     background: &Background,
 ) -> Arc<dyn CatchUp> {
     let (waiting, calls) = mpsc::unbounded_channel();
-    background.spawn(Requests { shared, applied: applied.clone(), alarm, link: None }.answer(calls));
-    Arc::new(Calls { waiting, applied })
+    let applied = subscription.applied.subscribe();
+    let alarm = Arc::clone(&subscription.alarm);
+    let requests = Requests { shared, applied: applied.clone(), alarm, link: None, busy_requests: 0 };
+    background.spawn(requests.answer(calls));
+    Arc::new(Calls { waiting, applied, progress: subscription.progress.clone() })
 }
 
 #[async_trait]
@@ -60,11 +70,14 @@ impl CatchUp for Calls {
 }
 
 impl Calls {
-    /// `None` if the request has failed, or the subscription has ended.
+    /// `None` if the request has failed, the stream cannot be created, or the subscription has ended.
     async fn reach_end(&self) -> Option<()> {
         let mut applied = self.applied.clone();
         loop {
             // Without a message, a lost stream looks like a new one. Each cache publishes one when it starts.
+            if applied.borrow().place.hash.is_none() && self.progress.refusal().is_some() {
+                return None;
+            }
             applied.wait_for(|now| now.place.hash.is_some()).await.ok()?;
             let (call, answer) = oneshot::channel();
             self.waiting.send(call).ok()?;
@@ -93,11 +106,17 @@ impl Requests {
             let end = match self.end(from.place).await {
                 Ok(end) => end,
                 Err(problem) => {
-                    tracing::debug!(problem, "the last invalidation is unknown, so the cache is flushed");
+                    tracing::debug!(
+                        problem,
+                        "the last invalidation is unknown, so the cache cannot catch up"
+                    );
                     sharing.clear();
                     continue;
                 }
             };
+            let is_far_behind = end.is_some_and(|end| end.saturating_sub(from.place.number) >= NEARBY / 2);
+            self.busy_requests =
+                if is_far_behind { BUSY_REQUESTS } else { self.busy_requests.saturating_sub(1) };
             // The reader would notice the loss only when its read has blocked for a second.
             if end.is_none() && *self.applied.borrow() == from {
                 self.alarm.notify_waiters();
@@ -145,6 +164,11 @@ impl Requests {
         // The reader may have found that the same server has a new identity.
         if Some(link.identity().data) != from.stream {
             link.identify().await?;
+        }
+        if self.busy_requests == 0
+            && let Some(end) = self.shared.nearby_end(link, from).await?
+        {
+            return Ok(Some(end));
         }
         match self.shared.ask_at(link, from, self.shared.newest_up_to("+", 1)).await? {
             Some(newest) => Ok(Some(end_in(newest)?.number)),

@@ -8,6 +8,9 @@ use super::Shared;
 use crate::numbered_stream::{Entry, Place, Stamp};
 use crate::redis_server::{Link, accepted};
 
+/// How many messages [`Shared::nearby_end`] fetches at most.
+pub(super) const NEARBY: u64 = 8;
+
 /// An answer, with the identity of the data of the server that gave it.
 pub(super) type Answer = (Value, u128);
 
@@ -62,6 +65,20 @@ impl Shared {
             message: CacheInvalidationFrame::decode_for(&self.stream, &frame),
         };
         entries.into_iter().map(decode).collect()
+    }
+
+    /// The number of the last message, if `place` is among the last few. Then one command shows both the end,
+    /// and that the stream still contains `place`.
+    pub(super) async fn nearby_end(&self, link: &Link, place: Place) -> Result<Option<u64>, String> {
+        let mut since = redis::cmd("XREVRANGE");
+        since.arg(&self.stream).arg("+").arg(format!("0-{}", place.number)).arg("COUNT").arg(NEARBY);
+        let (answer, stream) = link.ask(since).await?;
+        let entries: RawEntries = parsed(answer)?;
+        let mut places = entries.iter().map(|(id, (field, frame))| place_after(stream, id, field, frame));
+        if places.next_back() != Some(place) {
+            return Ok(None);
+        }
+        Ok(Some(places.next().unwrap_or(place).number))
     }
 
     /// Runs a command, and checks in the same round trip that the stream still contains `place`. Returns

@@ -93,6 +93,7 @@ impl Shared {
             added = self.add_as(link, &["0-*"], entry).await?;
         }
         let (id, stream) = added;
+        self.check_id_support(&id)?;
         let place = place_after(stream, &parsed::<String>(id)?, entry.field, entry.frame);
         self.highest.fetch_max(place.number, Ordering::Relaxed);
         Ok(place)

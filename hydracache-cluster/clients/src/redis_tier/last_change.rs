@@ -8,6 +8,19 @@
 //! There are two kinds of proof, and neither costs a write a command. An offset comes from the `INFO` that
 //! checks the connection anyway, so it lacks the newest changes. Those have left their markers, which the new
 //! primary still has unless somebody has changed them again.
+//!
+//! | the process, when it reconnects | flushes |
+//! |---|---|
+//! | has never invalidated, or finds the same server | no |
+//! | finds a server that has its last invalidation, as after a `FAILOVER` command or a restart that lost nothing | no |
+//! | finds a server that started more than 3 s after that invalidation, as after a restart | no |
+//! | was referred to another node because Redis Cluster has moved the slot | no, unless the former node has become a replica and the markers have changed since |
+//! | finds a promoted replica, or a quickly restarted server, that lacks the invalidation | once |
+//! | wrote in the last quarter of a `near_lease` before the failover, froze right after a write, or has missed two failovers or a slot's move | once if its markers have changed or gone since, because it cannot tell then |
+//! | last wrote to a full server, just before the failover | once, unless the new primary has a later write or ping of the former one |
+//! | finds an unrelated server | once |
+//!
+//! A `put` counts as an invalidation.
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Instant;

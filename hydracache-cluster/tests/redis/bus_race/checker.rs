@@ -3,8 +3,8 @@
 use std::fs::{File, OpenOptions};
 use std::io::Write as _;
 use std::path::Path;
-use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering::SeqCst;
+use std::sync::atomic::{AtomicBool, AtomicU64};
 
 use tempfile::TempDir;
 
@@ -19,6 +19,8 @@ pub(super) struct Checker {
     confirmed: [AtomicU64; ROWS],
     pub(super) reads: AtomicU64,
     pub(super) stale: AtomicU64,
+    /// A replica may still read a former primary. A request that begins meanwhile is not checked.
+    pub(super) has_two_primaries: AtomicBool,
 }
 
 impl Checker {
@@ -27,7 +29,13 @@ impl Checker {
         for row in 0..ROWS {
             File::create(directory.path().join(row.to_string())).unwrap();
         }
-        Self { directory, confirmed: Default::default(), reads: 0.into(), stale: 0.into() }
+        Self {
+            directory,
+            confirmed: Default::default(),
+            reads: 0.into(),
+            stale: 0.into(),
+            has_two_primaries: false.into(),
+        }
     }
 
     pub(super) fn directory(&self) -> &Path {
@@ -55,9 +63,16 @@ impl Checker {
 
     /// The same, with a step between the request and its answer.
     pub(super) fn check_and(&self, client: &mut Client, step: impl FnOnce()) -> Option<()> {
-        let stale = self.stale_rows(|| client.ask_and("catch-up-and-read", step))?;
-        self.reads.fetch_add(ROWS as u64, SeqCst);
-        self.stale.fetch_add(stale, SeqCst);
+        let mut is_checked = true;
+        let stale = self.stale_rows(|| {
+            // After the confirmed versions were read, so that none is from a failover that began since.
+            is_checked = !self.has_two_primaries.load(SeqCst);
+            client.ask_and("catch-up-and-read", step)
+        })?;
+        if is_checked {
+            self.reads.fetch_add(ROWS as u64, SeqCst);
+            self.stale.fetch_add(stale, SeqCst);
+        }
         Some(())
     }
 

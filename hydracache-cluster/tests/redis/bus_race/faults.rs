@@ -2,7 +2,7 @@
 
 use test_tools::wait::until_blocking;
 
-use crate::server::Server;
+use crate::server::{Server, rejected_calls};
 
 const STREAM: &str = "hydracache:invalidations";
 
@@ -17,6 +17,11 @@ pub(super) enum Fault {
     FailoverWithLoss,
     /// The same with a standby that was connected until the end.
     Failover,
+    /// Sentinel promotes a standby. The former primary keeps answering reads, but has
+    /// `min-replicas-to-write`.
+    PlannedFailover,
+    /// The primary answers reads, and refuses writes until the readers have noticed that.
+    RefusedWrites,
     /// A replica is killed, and a new one joins a stream that has lost its first messages.
     NewReplica,
     None,
@@ -26,6 +31,8 @@ pub(super) struct Servers {
     primary: Server,
     /// It exists only from the preparation of a failover until its promotion.
     standby: Option<Server>,
+    /// It exists only from a planned failover until the end of the round.
+    former_primary: Option<Server>,
     sentinel: Server,
 }
 
@@ -40,7 +47,7 @@ impl Servers {
         succeed(&sentinel, &["SENTINEL", "DEBUG", "tilt-trigger", "3600000"]);
         // By default it looks for a new standby only every 10 s.
         succeed(&sentinel, &["SENTINEL", "DEBUG", "info-period", "300"]);
-        Some(Self { primary, standby: None, sentinel })
+        Some(Self { primary, standby: None, former_primary: None, sentinel })
     }
 
     pub(super) fn url(&self) -> String {
@@ -51,7 +58,7 @@ impl Servers {
     pub(super) fn prepare(&mut self, fault: Fault) {
         match fault {
             Fault::RestartFromSnapshot => succeed(&self.primary, &["SAVE"]),
-            Fault::Failover => self.standby = Some(self.known_standby()),
+            Fault::Failover | Fault::PlannedFailover => self.standby = Some(self.known_standby()),
             Fault::FailoverWithLoss => {
                 let standby = self.known_standby();
                 // With a wrong password it cannot connect again.
@@ -63,7 +70,7 @@ impl Servers {
         }
     }
 
-    /// Returns when a primary accepts writes again.
+    /// Returns when a primary accepts writes again, except after [`Fault::RefusedWrites`].
     pub(super) fn inflict(&mut self, fault: Fault) {
         match fault {
             Fault::Trim => succeed(&self.primary, &["XTRIM", STREAM, "MAXLEN", "0"]),
@@ -82,9 +89,31 @@ impl Servers {
                 self.primary.kill();
                 self.primary.restart();
             }
-            Fault::Failover | Fault::FailoverWithLoss => self.fail_over(),
+            Fault::Failover | Fault::FailoverWithLoss => {
+                self.primary.kill();
+                self.fail_over();
+            }
+            Fault::PlannedFailover => {
+                self.primary.set("min-replicas-to-write", "1");
+                self.former_primary = Some(self.fail_over());
+                // Sentinel would demote it after about 10 s, which drives away even a reader that notices
+                // nothing.
+                succeed(&self.sentinel, &["SENTINEL", "RESET", "main"]);
+            }
+            Fault::RefusedWrites => self.primary.set("min-replicas-to-write", "1"),
             Fault::None => {}
         }
+    }
+
+    pub(super) fn accept_writes_once_probed(&self) {
+        let probes = || rejected_calls(&self.primary, "xtrim");
+        let enough = probes() + 3;
+        until_blocking("the readers notice that writes are refused", || probes() >= enough);
+        self.primary.set("min-replicas-to-write", "0");
+    }
+
+    pub(super) fn stop_former_primary(&mut self) {
+        self.former_primary = None;
     }
 
     fn known_standby(&self) -> Server {
@@ -95,15 +124,18 @@ impl Servers {
         standby
     }
 
-    fn fail_over(&mut self) {
+    /// Returns the former primary.
+    fn fail_over(&mut self) -> Server {
         let standby = self.standby.take().expect("the failover is prepared");
-        self.primary.kill();
         until_blocking("Sentinel promotes the standby", || {
-            // It refuses until it has heard from the standby, and while the failover runs.
-            self.sentinel.command(&["SENTINEL", "FAILOVER", "main"]);
+            // A second failover could promote the former primary. The promotion closes all connections.
+            if standby.try_command(&["ROLE"]).is_some_and(|role| role.contains("slave")) {
+                // It refuses until it has heard from the standby, and while the failover runs.
+                self.sentinel.command(&["SENTINEL", "FAILOVER", "main"]);
+            }
             self.sentinel.command(&["SENTINEL", "MASTER", "main"]).contains(&port_field(&standby))
         });
-        self.primary = standby;
+        std::mem::replace(&mut self.primary, standby)
     }
 }
 

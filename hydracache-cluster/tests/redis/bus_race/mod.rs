@@ -2,6 +2,7 @@
 //! the processes fail.
 //!
 //! Each round has one fault. No read after `catch_up` may return a version from before a confirmed write.
+//! In a planned failover, that holds again once the replicas have found the new primary by themselves.
 //!
 //! `catch_up` flushes at each call while Redis is down, and a replica's own write can end a loop of flushes.
 //! So in each round one replica, the bystander, does neither. Its flushes are limited.
@@ -31,18 +32,20 @@ use replica::{BUG, Counts, Program, Replica};
 use traffic::Traffic;
 
 /// The faults of the rounds, in turn. The first [`USUAL_ROUNDS`] have one of each kind.
-const FAULTS: [Fault; 9] = [
+const FAULTS: [Fault; 11] = [
     Fault::Trim,
     Fault::Delete,
     Fault::RestartEmpty,
     Fault::FailoverWithLoss,
     Fault::NewReplica,
+    Fault::RefusedWrites,
+    Fault::PlannedFailover,
     Fault::None,
     Fault::FlushAll,
     Fault::RestartFromSnapshot,
     Fault::Failover,
 ];
-const USUAL_ROUNDS: usize = 6;
+const USUAL_ROUNDS: usize = 8;
 
 /// The writes of a replica in each step of a round.
 const WRITES: u64 = 6;
@@ -71,6 +74,8 @@ impl Race {
         let before = self.replicas.each_ref().map(Replica::counts);
         self.run_traffic(fault, roles);
         let after = self.replicas.each_ref().map(Replica::counts);
+        // A reader of an earlier release would stay there.
+        self.servers.stop_former_primary();
         self.check_all();
 
         let flushes = |at: usize| after[at].flushes - before[at].flushes;
@@ -100,6 +105,7 @@ impl Race {
         let mut waiting_client = self.replicas[victim].connect();
         writes_of_victim.wait_for_more(WRITES);
         self.servers.prepare(fault);
+        let before = self.replicas.each_ref().map(Replica::counts);
 
         // A replica that runs has read each message before the fault can destroy it.
         let paused = if self.random.chance(500) { vec![victim, bystander] } else { vec![victim] };
@@ -108,9 +114,12 @@ impl Race {
         }
         writes.wait_for_more(WRITES);
         traffic.spare_most_rows();
+        self.checker.has_two_primaries.store(fault == Fault::PlannedFailover, SeqCst);
         self.servers.inflict(fault);
         // The paused replicas find a stream that has gone on, or one that may be empty.
-        writes.wait_for_more(self.random.pick(&[0, WRITES]));
+        if fault != Fault::RefusedWrites {
+            writes.wait_for_more(self.random.pick(&[0, WRITES]));
+        }
         let resume = || paused.iter().for_each(|at| self.replicas[*at].resume());
         if self.replicas[victim].is_current() {
             // This `catch_up` begins before the reader of the victim has noticed the fault.
@@ -118,10 +127,16 @@ impl Race {
         } else {
             resume();
         }
-        if fault == Fault::NewReplica {
-            let program = self.replicas[victim].program.clone();
-            self.replicas[victim] = Replica::start(program, &self.servers.url(), self.checker.directory());
-            writes_of_victim = traffic.add_reader_and_writer(&self.replicas[victim], self.random.next());
+        match fault {
+            Fault::RefusedWrites => self.servers.accept_writes_once_probed(),
+            Fault::PlannedFailover => self.wait_for_new_primary(before),
+            Fault::NewReplica => {
+                let program = self.replicas[victim].program.clone();
+                self.replicas[victim] =
+                    Replica::start(program, &self.servers.url(), self.checker.directory());
+                writes_of_victim = traffic.add_reader_and_writer(&self.replicas[victim], self.random.next());
+            }
+            _ => {}
         }
 
         writes.wait_for_more(WRITES);
@@ -131,6 +146,19 @@ impl Race {
         let enough = received() + 2 * WRITES;
         until_blocking("the bystander follows the stream", || received() >= enough);
         traffic.finish();
+    }
+
+    /// A reader flushes when it finds the new primary. Its next messages come from there.
+    fn wait_for_new_primary(&self, before: [Counts; 3]) {
+        for (replica, before) in self.replicas.iter().zip(before).filter(|(replica, _)| replica.is_current())
+        {
+            until_blocking("a reader leaves the former primary", || {
+                replica.counts().flushes > before.flushes
+            });
+            let enough = replica.counts().received + 4 * WRITES;
+            until_blocking("it follows the new primary", || replica.counts().received >= enough);
+        }
+        self.checker.has_two_primaries.store(false, SeqCst);
     }
 
     fn check_all(&self) {

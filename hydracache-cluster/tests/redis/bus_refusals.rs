@@ -1,0 +1,150 @@
+//! A `RedisBus` on a server that answers reads, but accepts no messages.
+
+use std::fs;
+use std::time::{Duration, Instant};
+
+use hydracache_runtime::HydraCache;
+use hydracache_runtime::testing::ManualClock;
+use test_tools::log::Log;
+use test_tools::wait::until;
+
+use crate::bus_replica::{Monitor, STREAM, bus, patient, replica, settle, store};
+use crate::process::{PATIENT, run};
+use crate::proxy::Proxy;
+use crate::server::{Server, calls, on_both_servers, rejected_calls};
+use crate::turn;
+
+#[test]
+fn after_a_failed_snapshot_max_lag_applies_until_writes_work_again() {
+    on_both_servers(|| {
+        let Some(server) = Server::start() else { return };
+        let writer = replica(&server.url());
+        let reader = patient(bus(&server.url()).max_lag(Duration::from_secs(2))).build();
+        let monitor = Monitor::of(&reader);
+        run(async {
+            settle(&writer, &reader).await;
+            fs::create_dir(server.folder.path().join("dump.rdb")).unwrap();
+            server.set("save", "3600 1");
+            server.command(&["BGSAVE"]);
+            server.until(&["DEL", "other"], "MISCONF");
+            for _ in 0..2 {
+                store(&reader, "row").await;
+                writer.invalidate_key("row").await.unwrap_err();
+                until("the stale value is gone", async || !reader.contains_key("row").await).await;
+            }
+            monitor.until_health_says(&["Degraded", "accepts no invalidations", "MISCONF"]).await;
+            assert_eq!(monitor.metric("hydracache_bus_readable"), 0);
+
+            server.set("save", "");
+            monitor.until_health_says(&["Serving"]).await;
+            settle(&writer, &reader).await;
+        });
+    });
+}
+
+#[test]
+fn refused_or_paused_writes_are_reported_but_do_not_make_catch_up_flush() {
+    let _turn = turn();
+    for fault in [["CONFIG", "SET", "min-replicas-to-write", "1"], ["CLIENT", "PAUSE", "600000", "WRITE"]] {
+        let Some(server) = Server::start() else { return };
+        // While its clock stands still, the cache publishes nothing that the pause would hold up.
+        let clock = ManualClock::new();
+        let reader = patient(bus(&server.url())).clock(clock).build();
+        run(async {
+            reader.catch_up().await.unwrap();
+            server.command(&fault);
+            Monitor::of(&reader).until_health_says(&["Degraded", "accepts no invalidations"]).await;
+            reader.catch_up().await.unwrap();
+            assert_eq!(reader.stats().flushes, 0, "{fault:?}");
+        });
+    }
+}
+
+#[test]
+fn a_reader_without_the_right_to_write_asks_once_and_stays_healthy() {
+    let _turn = turn();
+    let Some(server) = Server::start() else { return };
+    server.command(&["ACL", "SETUSER", "viewer", "on", ">word", "~*", "+@read", "+@connection", "+info"]);
+    let reader = replica(&server.url().replace("//", "//viewer:word@"));
+    run(async {
+        until("it has been idle for a while", async || calls(&server, "xread") > 3).await;
+        assert_eq!(rejected_calls(&server, "xtrim"), 1);
+        assert!(Monitor::of(&reader).health().contains("Serving"));
+    });
+}
+
+#[test]
+fn the_probe_changes_nothing_and_a_full_server_accepts_it() {
+    on_both_servers(|| {
+        let Some(server) = Server::start() else { return };
+        let reader = patient(bus(&server.url())).clock(ManualClock::new()).build();
+        run(async {
+            reader.catch_up().await.unwrap();
+            server.set("maxmemory", "1");
+            let changes = server.info("rdb_changes_since_last_save");
+            let probes = calls(&server, "xtrim");
+            until("it has probed twice", async || calls(&server, "xtrim") >= probes + 2).await;
+            assert_eq!(server.info("rdb_changes_since_last_save"), changes);
+            assert!(Monitor::of(&reader).health().contains("Serving"));
+        });
+    });
+}
+
+async fn assert_calls_do_not_wait(cache: &HydraCache) {
+    let began = Instant::now();
+    store(cache, "row").await;
+    assert!(!cache.try_catch_up().await.unwrap() && cache.contains_key("row").await);
+    cache.catch_up().await.unwrap();
+    assert!(!cache.contains_key("row").await);
+    assert!(began.elapsed() < PATIENT, "a call has waited for its timeout");
+}
+
+#[test]
+fn calls_do_not_wait_for_a_stream_that_cannot_be_created() {
+    let _turn = turn();
+    let Some(server) = Server::start() else { return };
+    server.set("min-replicas-to-write", "1");
+    let reader = replica(&server.url());
+    run(async {
+        Monitor::of(&reader).until_health_says(&["Degraded", "NOREPLICAS"]).await;
+        assert_calls_do_not_wait(&reader).await;
+    });
+}
+
+async fn assert_asks_for_redis_7(url: &str, upgrade: impl FnOnce()) {
+    let cache = replica(url);
+    let monitor = Monitor::of(&cache);
+    monitor.until_health_says(&["Degraded", "Redis 7", "`RedisTier`"]).await;
+    let (log, _collecting) = Log::of_this_thread();
+    for _ in 0..10 {
+        assert_calls_do_not_wait(&cache).await;
+    }
+    assert_eq!(log.count(&["WARN", "Redis 7", "`RedisTier`"]), 1, "{}", log.text());
+    let error = cache.invalidate_key("row").await.unwrap_err();
+    assert!(format!("{error:?}").contains("Redis 7"), "{error:?}");
+
+    upgrade();
+    until("the cache catches up", async || cache.try_catch_up().await.unwrap()).await;
+    monitor.until_health_says(&["Serving"]).await;
+}
+
+#[test]
+fn redis_6_is_reported_until_it_is_upgraded() {
+    let _turn = turn();
+    let (Some(mut old), Some(new)) = (Server::redis_6(), Server::start()) else { return };
+    let proxy = Proxy::to(&old.url());
+    run(assert_asks_for_redis_7(&proxy.url, || {
+        proxy.fail_over(&new.url());
+        old.kill();
+    }));
+}
+
+#[test]
+fn a_server_that_refuses_the_id_is_too_old_whatever_its_version_says() {
+    let _turn = turn();
+    let Some(server) = Server::start() else { return };
+    let proxy = Proxy::to(&server.url());
+    let with_unknown_id = ["XADD", STREAM, "0-?", "m", ""].map(str::to_owned);
+    proxy.replace(move |command| if command == "XADD" { Some(with_unknown_id.to_vec()) } else { None });
+    run(assert_asks_for_redis_7(&proxy.url, || proxy.replace(|_| None)));
+}
