@@ -8,7 +8,6 @@ use std::time::Duration;
 use hydracache::HydraCacheEntity;
 use serde::{Deserialize, Serialize};
 
-use super::requests::{Read, Write};
 use crate::zipf;
 
 pub(super) const BLOGGERS: u64 = 300;
@@ -17,6 +16,23 @@ pub(super) const PAGES: u64 = POSTS / POSTS_PER_PAGE;
 const POSTS_PER_PAGE: u64 = 20;
 
 const QUERY: Duration = Duration::from_millis(1);
+
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+pub(super) enum Read {
+    Blogger(u64),
+    Post(u64),
+    /// Those of a post.
+    Remarks(u64),
+    Page(u64),
+}
+
+#[derive(Clone, Copy)]
+pub(super) enum Write {
+    RenameBlogger(u64),
+    EditPost(u64),
+    /// To a post.
+    AddRemark(u64),
+}
 
 #[derive(Clone, PartialEq, Serialize, Deserialize, HydraCacheEntity)]
 #[hydracache(crate = ::hydracache, entity = "blogger", collection = "bloggers")]

@@ -5,8 +5,7 @@ use hydracache_cluster::{RedisBus, RedisTier};
 use redis::cmd;
 use serde::{Deserialize, Serialize};
 
-use super::blog::{Blog, Blogger, Post, Remark};
-use super::requests::{Read, Write};
+use super::blog::{Blog, Blogger, Post, Read, Remark, Write};
 use crate::contestants::ours::runtime_with;
 use crate::redis_server::{Connection, TIMEOUT};
 
@@ -50,17 +49,31 @@ pub(super) enum Kind {
     ByHand,
     Tier,
     Bus,
+    /// The middleware of the guide.
+    BusWithCookie,
+    BusWithEachRequest,
 }
 
 impl Kind {
     /// The reference comes first.
-    pub(super) const ALL: [Self; 3] = [Self::ByHand, Self::Tier, Self::Bus];
+    pub(super) const ALL: [Self; 5] =
+        [Self::ByHand, Self::Tier, Self::Bus, Self::BusWithCookie, Self::BusWithEachRequest];
 
     pub(super) fn caption(self) -> &'static str {
         match self {
             Self::ByHand => "by hand",
             Self::Tier => "`RedisTier`",
             Self::Bus => "`RedisBus`",
+            Self::BusWithCookie => "`RedisBus`, `try_catch_up` for the 10 % with a cookie",
+            Self::BusWithEachRequest => "`RedisBus`, `try_catch_up` for each request",
+        }
+    }
+
+    pub(super) fn catches_up(self, has_cookie: bool) -> bool {
+        match self {
+            Self::ByHand | Self::Tier | Self::Bus => false,
+            Self::BusWithCookie => has_cookie,
+            Self::BusWithEachRequest => true,
         }
     }
 }
@@ -95,7 +108,7 @@ impl Cache {
         let builder = match kind {
             Kind::ByHand => return Self::ByHand(Connection::open(url).await),
             Kind::Tier => HydraCache::local().tier(RedisTier::connect(url)),
-            Kind::Bus => {
+            Kind::Bus | Kind::BusWithCookie | Kind::BusWithEachRequest => {
                 HydraCache::local().invalidation_bus(RedisBus::connect(url).expect("the URL is right"))
             }
         };
@@ -130,7 +143,8 @@ impl Cache {
     /// Waits for the writes of the other replica.
     pub(super) async fn catch_up(&self) {
         if let Self::Annotated(runtime) = self {
-            runtime.catch_up().await.expect("a tier and `RedisBus` can catch up");
+            let has_caught_up = runtime.try_catch_up().await.expect("a tier and `RedisBus` can catch up");
+            assert!(has_caught_up, "Redis did not answer in time");
         }
     }
 }

@@ -81,13 +81,15 @@ pub(crate) fn serve(settings: &str) -> Result<(), Box<dyn Error>> {
         // First, so that a failure below closes the socket instead of leaving the parent to wait.
         let socket = tokio::net::TcpStream::connect(address).await?;
         socket.set_nodelay(true)?;
-        let server = Server { cache: Cache::connect(kind, url).await, blog: Blog::new(), requests, next: 0 };
+        let server =
+            Server { kind, cache: Cache::connect(kind, url).await, blog: Blog::new(), requests, next: 0 };
         // As in a web server, the requests run on a worker thread.
         Ok(tokio::spawn(server.answer_all(socket)).await??)
     })
 }
 
 struct Server {
+    kind: Kind,
     cache: Cache,
     blog: Blog,
     requests: Vec<Request>,
@@ -120,7 +122,11 @@ impl Server {
 
     async fn serve(&mut self, number: usize) {
         self.apply_other_writes(number);
-        match self.requests[number].call {
+        let request = self.requests[number];
+        if self.kind.catches_up(request.has_cookie) {
+            self.cache.catch_up().await;
+        }
+        match request.call {
             Call::Read(read) => drop(black_box(self.cache.read(&self.blog, read).await)),
             Call::Write(write) => self.cache.write(&mut self.blog, write).await,
         }

@@ -1,24 +1,10 @@
 //! The traffic of the blog. Each process computes the same requests.
 
-use super::blog::{BLOGGERS, PAGES, POSTS};
+use super::blog::{BLOGGERS, PAGES, POSTS, Read, Write};
 use crate::zipf;
 
-#[derive(Clone, Copy, PartialEq, Eq, Hash)]
-pub(super) enum Read {
-    Blogger(u64),
-    Post(u64),
-    /// Those of a post.
-    Remarks(u64),
-    Page(u64),
-}
-
-#[derive(Clone, Copy)]
-pub(super) enum Write {
-    RenameBlogger(u64),
-    EditPost(u64),
-    /// To a post.
-    AddRemark(u64),
-}
+/// Every tenth request is from a client that has just written.
+const COOKIE_EVERY: usize = 10;
 
 #[derive(Clone, Copy)]
 pub(super) enum Call {
@@ -31,6 +17,7 @@ pub(super) struct Request {
     /// Which of the two gets it.
     pub(super) replica: usize,
     pub(super) call: Call,
+    pub(super) has_cookie: bool,
 }
 
 pub(super) fn first(count: usize) -> Vec<Request> {
@@ -47,7 +34,8 @@ pub(super) fn first(count: usize) -> Vec<Request> {
             984..994 => Call::Write(Write::EditPost(post)),
             _ => Call::Write(Write::RenameBlogger(blogger)),
         };
-        requests.push(Request { replica: random.usize(..2), call });
+        let has_cookie = requests.len().is_multiple_of(COOKIE_EVERY);
+        requests.push(Request { replica: random.usize(..2), call, has_cookie });
     }
     requests
 }
