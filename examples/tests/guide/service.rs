@@ -1,9 +1,14 @@
 //! The service, in real processes on one Redis.
 
+use std::cell::RefCell;
 use std::io::{self, BufRead as _, BufReader, Write as _};
 use std::net::TcpStream;
 use std::process::{Child, Command, Stdio};
+use std::rc::Rc;
 use std::thread;
+
+use test_tools::proxy::Proxy;
+use test_tools::wait::until_blocking;
 
 use super::{blocks, code, replay};
 
@@ -26,8 +31,11 @@ fn two_replicas_answer_as_the_pages_show() {
         let (host, path) = command.last().unwrap().split_once('/').unwrap();
         let replica = &replicas[usize::from(host.ends_with(":3001"))];
         match command {
-            ["curl", _] => replica.get(path),
-            ["curl", "-X", "PUT", "-d", name, _] => replica.put(path, name),
+            ["curl", _] => replica.get_without_cookie(path),
+            ["curl", "-b", "jar", _] => replica.get(path),
+            ["curl", "-X", "PUT", "-d", name, _] | ["curl", "-c", "jar", "-X", "PUT", "-d", name, _] => {
+                replica.put(path, name)
+            }
             _ => panic!("unknown command: {command:?}"),
         }
     };
@@ -40,6 +48,30 @@ fn two_replicas_answer_as_the_pages_show() {
     writer.put("users/8", "Edsger");
     assert_eq!(has_new_row(), [true; 2]);
     assert!(reader.get("cache/ui/").starts_with("<!"));
+}
+
+#[test]
+fn without_redis_the_replicas_keep_caching_and_only_the_cookie_asks_for_it() {
+    let Some(mut site) = Site::new() else { return };
+    let proxy = Proxy::to(&site.redis);
+    site.redis.clone_from(&proxy.url);
+    let [writer, reader] = [site.start(&[]), site.start(&[])];
+    reader.get("users/7");
+    assert_eq!(*site.cookie.borrow(), "", "a read sets no cookie");
+    writer.put("users/7", "Ada");
+    assert!(reader.get("users/7").contains("Ada"));
+
+    proxy.set_target(None);
+    for _ in 0..20 {
+        assert!(
+            reader.get("users/7").contains("Ada") && reader.get_without_cookie("users/7").contains("Ada")
+        );
+    }
+    assert_eq!(reader.metric("hydracache_catch_up_failures_total"), 20);
+    assert!(reader.metric("hydracache_bus_flushes_total") < 5, "only `max_lag` flushes");
+    writer.request("PUT", "users/7", "", "Grace");
+    assert!(writer.get("users/7").contains("Grace"));
+    until_blocking("`max_lag` has passed", || reader.get("users/7").contains("Grace"));
 }
 
 #[tokio::test]
@@ -65,12 +97,19 @@ struct Site {
     folder: tempfile::TempDir,
     redis: String,
     name: String,
+    /// The cookie jar of its only client.
+    cookie: Rc<RefCell<String>>,
 }
 
 impl Site {
     fn new() -> Option<Self> {
         let name = format!("test-{}", fastrand::u64(..));
-        Some(Self { redis: test_tools::servers::redis()?, folder: tempfile::tempdir().unwrap(), name })
+        Some(Self {
+            redis: test_tools::servers::redis()?,
+            folder: tempfile::tempdir().unwrap(),
+            name,
+            cookie: Rc::default(),
+        })
     }
 
     fn database(&self) -> String {
@@ -82,11 +121,13 @@ impl Site {
         let mut program = Command::new(env!("CARGO_BIN_EXE_users"));
         program.env("DATABASE_URL", self.database()).env("REDIS_URL", &self.redis);
         program.env("APP_ENV", &self.name).env("LISTEN", "127.0.0.1:0").envs(settings.iter().copied());
+        // On a busy machine, `try_catch_up` must not give up.
+        program.env("HYDRACACHE_CACHES__DEFAULT__TIER_TIMEOUT", "30s");
         let mut process = program.stdout(Stdio::piped()).spawn().unwrap();
         let mut log = BufReader::new(process.stdout.take().unwrap()).lines().map(Result::unwrap);
         let host = log.find_map(|line| line.strip_prefix("listening on http://").map(str::to_owned));
         thread::spawn(move || log.for_each(|line| println!("{line}")));
-        Replica { process, host: host.expect("the service starts") }
+        Replica { process, host: host.expect("the service starts"), cookie: Rc::clone(&self.cookie) }
     }
 
     /// A release without the attributes only runs the statement.
@@ -100,35 +141,49 @@ impl Site {
 struct Replica {
     process: Child,
     host: String,
+    cookie: Rc<RefCell<String>>,
 }
 
 impl Replica {
     fn get(&self, path: &str) -> String {
-        self.request("GET", path, "")
+        let cookie = self.cookie.borrow().clone();
+        self.request("GET", path, &cookie, "")
+    }
+
+    fn get_without_cookie(&self, path: &str) -> String {
+        self.request("GET", path, "", "")
     }
 
     /// On a busy machine, a write may stay unconfirmed. Only a confirmed one binds other replicas.
     fn put(&self, path: &str, name: &str) -> String {
         for _ in 0..1000 {
-            let before = self.unconfirmed_writes();
-            let answer = self.request("PUT", path, name);
-            if self.unconfirmed_writes() == before {
+            let before = self.metric("hydracache_unconfirmed_writes_total");
+            let answer = self.request("PUT", path, "", name);
+            if self.metric("hydracache_unconfirmed_writes_total") == before {
                 return answer;
             }
         }
         panic!("Redis confirms no write");
     }
 
-    fn unconfirmed_writes(&self) -> String {
+    fn metric(&self, name: &str) -> u64 {
         let metrics = self.get("cache/metrics");
-        metrics.lines().find(|line| line.starts_with("hydracache_unconfirmed_writes_total")).unwrap().into()
+        let line = metrics.lines().find(|line| line.starts_with(name)).unwrap();
+        line.rsplit_once(' ').unwrap().1.parse().unwrap()
     }
 
-    fn request(&self, method: &str, path: &str, body: &str) -> String {
+    fn request(&self, method: &str, path: &str, cookie: &str, body: &str) -> String {
         let mut connection = TcpStream::connect(&self.host).unwrap();
-        let headers = format!("host: {}\r\ncontent-length: {}", self.host, body.len());
+        // Browsers also send the cookies of other programs, which need not be ASCII.
+        let cookies = format!("cookie: city=Zürich; {cookie}");
+        let headers = format!("host: {}\r\n{cookies}\r\ncontent-length: {}", self.host, body.len());
         write!(connection, "{method} /{path} HTTP/1.0\r\n{headers}\r\n\r\n{body}").unwrap();
-        io::read_to_string(connection).unwrap().split_once("\r\n\r\n").unwrap().1.to_owned()
+        let response = io::read_to_string(connection).unwrap();
+        let (head, body) = response.split_once("\r\n\r\n").unwrap();
+        if let Some((_, cookie)) = head.split_once("set-cookie: ") {
+            self.cookie.replace(cookie.split_once(';').unwrap().0.to_owned());
+        }
+        body.to_owned()
     }
 }
 
