@@ -10,7 +10,7 @@ use super::pending::{Pending, if_wanted, outline_of_late};
 use crate::cached::signature::Signature;
 use crate::cached::tokens::runtime_at;
 use crate::diagnostics::{call_over, generated};
-use crate::parsing::types::opaque;
+use crate::parsing::types::{is_transaction, opaque};
 use crate::parsing::values::mentions;
 
 /// The statements around the body.
@@ -58,25 +58,25 @@ impl AtCommit {
 }
 
 /// A write waits for other processes only if its body has committed. An `await` would hold the value, and
-/// could cost the future its `Send`. So a function that only borrows its transaction, and hardly ever commits
-/// it, blocks in that case. So does one that returns `impl Trait`, which cannot be split from its error.
+/// could cost the future its `Send`. So a function that is unlikely to commit blocks in that
+/// case. So does one that returns `impl Trait`, which cannot be split from its error.
 fn awaits_after_commit(transaction: &Expr, signature: &Signature) -> bool {
     let is_opaque = signature.output_type.as_ref().is_some_and(|output| opaque(output).is_some());
-    signature.is_async() && !is_opaque && owns(transaction, signature)
+    signature.is_async() && !is_opaque && looks_committed(transaction, signature)
 }
 
-fn owns(transaction: &Expr, signature: &Signature) -> bool {
+/// Whether the function owns its transaction, and either names `commit` or has that of a driver.
+fn looks_committed(transaction: &Expr, signature: &Signature) -> bool {
+    let names_commit = mentions(&signature.item.block.to_token_stream(), "commit");
     let transaction = transaction.to_token_stream();
     if let Some(receiver) = signature.item.sig.receiver()
         && mentions(&transaction, "self")
     {
-        return !matches!(receiver.kind, ReceiverKind::Reference(..));
+        return names_commit && !matches!(receiver.kind, ReceiverKind::Reference(..));
     }
-    let mut owned = signature
-        .arguments
-        .iter()
-        .filter(|argument| !matches!(argument.ty, Type::Reference(_) | Type::ImplTrait(_)));
-    owned.any(|argument| mentions(&transaction, &argument.name.to_string()))
+    let mut owned = signature.arguments.iter().filter(|argument| !matches!(argument.ty, Type::Reference(_)));
+    let argument = owned.find(|argument| mentions(&transaction, &argument.name.to_string()));
+    argument.is_some_and(|argument| names_commit || is_transaction(&argument.ty))
 }
 
 /// The list of a transaction.
