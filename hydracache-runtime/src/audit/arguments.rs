@@ -108,6 +108,8 @@ pub(crate) struct Arguments {
     pub(crate) outside_key: Vec<(&'static str, Option<Fingerprint>)>,
     /// Copies of all arguments, and the function that repeats the call with them.
     pub(crate) kept: Option<(KeptArguments, Rerun)>,
+    /// The signature allows repeating the call, but an argument could not be cloned.
+    pub(crate) is_not_cloneable: bool,
 }
 
 /// What a call tells the audit. The core passes it on without looking at it.

@@ -8,16 +8,24 @@ use std::thread::{self, ThreadId};
 use crate::base::sorted_map::SortedMap;
 use crate::base::sync::PlainMutex;
 
+type Names = PlainMutex<SortedMap<String, ()>>;
+
 static IS_USED: AtomicBool = AtomicBool::new(false);
 
 /// The number of checks, by the name of the annotated function.
 static CHECKS: PlainMutex<SortedMap<String, u64>> = PlainMutex::new(SortedMap::new());
 
 /// The functions with a value that could not be compared as a whole.
-static NOT_COMPARABLE: PlainMutex<Vec<String>> = PlainMutex::new(Vec::new());
+static NOT_COMPARABLE: Names = PlainMutex::new(SortedMap::new());
 
 /// The functions with a cached call that could not be repeated after a write.
-static SKIPPED_AFTER_WRITE: PlainMutex<SortedMap<String, ()>> = PlainMutex::new(SortedMap::new());
+static SKIPPED_AFTER_WRITE: Names = PlainMutex::new(SortedMap::new());
+
+/// The functions whose value has differed only in what serde skips.
+static HIDDEN_DIFFERENCES: Names = PlainMutex::new(SortedMap::new());
+
+/// The functions with an argument that could not be cloned.
+static NOT_CLONEABLE: Names = PlainMutex::new(SortedMap::new());
 
 /// The file and the line of each annotated write that has run.
 static WRITES: PlainMutex<SortedMap<(&str, u32), ()>> = PlainMutex::new(SortedMap::new());
@@ -43,21 +51,46 @@ pub(crate) fn checks_of(function: &str) -> u64 {
 }
 
 pub(super) fn record_not_comparable(function: &str) {
-    if !is_not_comparable(function) {
-        NOT_COMPARABLE.lock().push(function.to_owned());
-    }
+    add(&NOT_COMPARABLE, function);
 }
 
 pub(crate) fn is_not_comparable(function: &str) -> bool {
-    NOT_COMPARABLE.lock().iter().any(|known| known == function)
+    contains(&NOT_COMPARABLE, function)
+}
+
+pub(super) fn record_hidden_difference(function: &str) {
+    add(&HIDDEN_DIFFERENCES, function);
+    record_not_comparable(function);
+}
+
+pub(crate) fn has_hidden_difference(function: &str) -> bool {
+    contains(&HIDDEN_DIFFERENCES, function)
+}
+
+pub(super) fn record_not_cloneable(function: &str) {
+    add(&NOT_CLONEABLE, function);
+}
+
+pub(crate) fn is_not_cloneable(function: &str) -> bool {
+    contains(&NOT_CLONEABLE, function)
 }
 
 pub(super) fn record_skipped_after_write(function: &str) {
-    SKIPPED_AFTER_WRITE.lock().get_or_insert(function, || ());
+    add(&SKIPPED_AFTER_WRITE, function);
 }
 
 pub(crate) fn was_skipped_after_write(function: &str) -> bool {
-    SKIPPED_AFTER_WRITE.lock().get(function).is_some()
+    contains(&SKIPPED_AFTER_WRITE, function)
+}
+
+#[inline(never)]
+fn add(names: &Names, function: &str) {
+    names.lock().get_or_insert(function, || ());
+}
+
+#[inline(never)]
+fn contains(names: &Names, function: &str) -> bool {
+    names.lock().get(function).is_some()
 }
 
 #[inline]

@@ -15,6 +15,7 @@ mod many_keys;
 mod one_key;
 mod replay;
 mod run;
+mod skipped_fields;
 mod verdict;
 
 use self::answer::name_of;
@@ -24,6 +25,7 @@ use self::run::Check;
 use super::caches::judge_suspects;
 use super::{
     Arguments, AuditArguments, Auditor, Comparer, KeptArguments, LoadFacts, Origin, Replay, Rerun, Views,
+    process,
 };
 use crate::base::ids::next_id;
 use crate::base::sync::Arc;
@@ -83,10 +85,14 @@ impl Checker for Auditor {
     /// Records what the checks of the entry need to know about its load.
     fn loaded(&self, Checked { claim, entry, function, told, .. }: &Checked) {
         let told = AuditArguments::of(told.as_ref());
-        let Arguments { outside_key, kept } = told.map(AuditArguments::take_arguments).unwrap_or_default();
+        let Arguments { outside_key, kept, is_not_cloneable } =
+            told.map(AuditArguments::take_arguments).unwrap_or_default();
         let replay = replay_of(claim, *function, kept);
         let lacks_replay = self.repeats_calls() && replay.is_none() && !entry.stored.is_failure();
         if lacks_replay && let Some(function) = function {
+            if is_not_cloneable {
+                process::record_not_cloneable(function.name());
+            }
             self.record_without_replay(function.name(), Origin::of(TaskScope::current_runtime().as_ref()));
         }
         // For an entry that is made of others, a test needs `finished` to see which of them are newer.

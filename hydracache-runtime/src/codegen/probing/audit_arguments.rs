@@ -49,20 +49,23 @@ impl AuditedCall {
             return None;
         }
         self.arguments.kept = Some((Vec::new(), rerun));
-        Some(Copies(&mut self.arguments.kept))
+        Some(Copies(&mut self.arguments))
     }
 }
 
 /// The copies of the arguments of a call. None is kept if one argument has no copy.
 #[derive(Debug)]
-pub struct Copies<'a>(&'a mut Option<(KeptArguments, Rerun)>);
+pub struct Copies<'a>(&'a mut Arguments);
 
 impl Copies<'_> {
     /// Adds the next argument.
     pub fn add(&mut self, copy: Option<Copied>) {
-        match (self.0.as_mut(), copy) {
+        match (self.0.kept.as_mut(), copy) {
             (Some((all, _)), Some(copy)) => all.push(copy),
-            _ => *self.0 = None,
+            _ => {
+                self.0.kept = None;
+                self.0.is_not_cloneable = true;
+            }
         }
     }
 }

@@ -215,6 +215,11 @@ async fn the_coverage_names_each_kind_of_call_that_a_write_could_not_repeat() {
     assert!(!is_listed_as_skipped("repeated") && !is_listed_as_skipped("archive.after_write"));
     let summary = AuditCoverage::of_this_process().to_string();
     assert!(summary.contains("\n  not repeated after writes (derive `Clone` for `self`"), "{summary}");
+    let advice = summary.lines().find(|line| line.contains("derive `Clone`")).unwrap();
+    assert!(!advice.contains("skipped."), "`Clone` cannot help these: {advice}");
+    assert!(summary.contains("\n  not repeated after writes (call them again after each write"), "{summary}");
+    let coverage = serde_json::to_value(AuditCoverage::of_this_process()).unwrap();
+    assert!(coverage["not_cloneable"].as_array().unwrap().contains(&"archive.before_write".into()));
 }
 
 #[hydracache::test(audit)]

@@ -7,6 +7,7 @@ mod habits;
 mod links;
 mod production;
 mod race;
+mod skipped_fields;
 mod views;
 
 use std::collections::HashMap;

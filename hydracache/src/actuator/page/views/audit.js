@@ -11,14 +11,18 @@ export function audit({ dry_run: isDry, checked, outdated, inconclusive, functio
   const effect = totals.saved_ms < 0 ? 'added' : 'saved';
   const saving = ` The cache would have ${effect} ${spell(Math.abs(totals.saved_ms))} of waiting ${period(window)}.`;
   const question = isDry ? 'Dry run: is the cache safe, and worth it?' : 'Are the answers right?';
+  // A replica of an earlier release lacks these two.
+  const { hidden_differences: hidden = [], not_cloneable: notCloneable = [] } = coverage;
   return area(
     { question, answer: [verdict, open, isDry && saving], level: isDry ? 1 : 2 },
     functions.filter((fn) => fn.latest).map(finding),
     functions.filter((fn) => fn.not_repeatable > 0).map(notRepeatable),
     functions.filter((fn) => fn.undecided + fn.failed + fn.skipped > 0).map(undecided),
     unseen(coverage.never_checked, 'Not checked so far: '),
-    unseen(coverage.not_comparable, 'Not fully compared: ', 'Derive `PartialEq` for the value, or say what to compare with `audit_by`.'),
-    unseen(coverage.skipped_after_writes, 'Not repeated after writes: ', 'Derive `Clone` for `self` and the arguments, or read again in the test.'),
+    unseen(without(coverage.not_comparable, hidden), 'Not fully compared: ', 'Derive `PartialEq` for the value, or say what to compare with `audit_by`.'),
+    unseen(hidden, 'Not fully compared: ', 'A field that serde skips may be stale. Say what to compare with `audit_by`.'),
+    unseen(notCloneable, 'Not repeated after writes: ', 'Derive `Clone` for `self` and the arguments, or read again in the test.'),
+    unseen(without(coverage.skipped_after_writes, notCloneable), 'Not repeated after writes: ', 'Call them again after each write in the test.'),
     unseen(coverage.never_run, 'Writes that have not run so far: '),
   );
 }
@@ -55,6 +59,8 @@ function undecided({ name, undecided: late, failed, skipped }) {
 }
 
 const SHOWN = 10;
+
+const without = (names, others) => names.filter((name) => !others.includes(name));
 
 const unseen = (names, text, ...advice) =>
   names.length > 0 &&
