@@ -133,3 +133,30 @@ fn the_rows_of_an_untracked_field_take_no_memory() {
     let bytes = bytes_per_call(|id| account(id, &shared));
     assert!(bytes < 1_000, "an account takes {bytes} bytes");
 }
+
+#[cfg(feature = "actuator")]
+#[test]
+fn tracing_reloads_to_their_writes_takes_bounded_memory() {
+    #[cached(tags = ["{word}"])]
+    fn meaning(word: &str) {}
+
+    let _turn = TURN.lock().unwrap();
+    let runtime = Runtime::builder().cache(HydraCache::local().max_capacity(100)).build().unwrap();
+    let _cache = runtime.enter();
+    // The records outlive the actuator, whose thread would disturb the other tests.
+    drop(hydracache::actuator::HydraCacheActuator::discover().routes());
+    let heap_after = |numbers: std::ops::Range<u32>| {
+        for number in numbers {
+            // Without digits, no two tags look like those of one entity.
+            let word: String =
+                number.to_string().bytes().map(|digit| char::from(digit - b'0' + b'a')).collect();
+            meaning(&word);
+            runtime.default_cache().invalidate_tag(&word).fire();
+            meaning(&word);
+        }
+        HEAP.allocated()
+    };
+    let warm = heap_after(0..9_000);
+    let growth = heap_after(9_000..17_192).saturating_sub(warm);
+    assert!(growth < 512 << 10, "8,192 more tags and keys took {growth} bytes");
+}

@@ -11,6 +11,8 @@
 //! | `recent.rs` | the latest removed entries and misses |
 //! | `accesses.rs` | a sample of accesses, to simulate other cache sizes |
 //! | `reloads.rs` | stored values, to compare them with the value before |
+//! | `catch_ups.rs` | the waits of `catch_up` |
+//! | `tracer.rs` | nothing: it passes invalidations and their misses on |
 //! | `seen_tags.rs` | the tags that entries have had |
 //! | `secrets.rs` | nothing: it masks the URLs in errors |
 //! | `journal.rs` | invalidations and failed loads of all caches, with their author |
@@ -18,27 +20,31 @@
 mod absences;
 mod accesses;
 mod broken;
+mod catch_ups;
 pub(crate) mod journal;
 mod recent;
 mod recording;
 mod reloads;
 mod secrets;
 mod seen_tags;
+mod tracer;
 
 use std::sync::OnceLock;
 
 use crate::base::time::clock::Tick;
 use crate::dependency::Name;
-use crate::entry::EntryFacts;
+use crate::entry::{Entry, EntryFacts};
 use crate::event::MissReason;
-use crate::key::StoreKey;
+use crate::key::{KeyRef, StoreKey};
 
 pub(crate) use absences::{Absence, Absences};
 pub(crate) use accesses::{Access, AccessLog};
+pub(crate) use catch_ups::{CatchUpWait, CatchUps};
 pub(crate) use recent::Recent;
 pub(crate) use recording::{broken_dependency, has_lagged, observe, usual_entries, why_unusable};
 pub(crate) use reloads::Reloads;
 pub(crate) use secrets::without_secrets;
+pub(crate) use tracer::Tracer;
 
 /// How many removed entries a cache can explain in detail.
 const REMOVED: usize = 512;
@@ -51,8 +57,8 @@ const MISSES: usize = 64;
 pub(crate) struct Recorder {
     pub(crate) absences: Absences,
     pub(crate) removed: Recent<Removed>,
-    /// Entries that were found invalid, by a miss or at their removal. One may be here twice.
-    pub(crate) invalidated: Recent<Removed>,
+    pub(crate) tracer: OnceLock<Box<dyn Tracer>>,
+    pub(crate) catch_ups: CatchUps,
     pub(crate) misses: Recent<Missed>,
     pub(crate) reloads: Reloads,
     seen_tags: seen_tags::SeenTags,
@@ -88,13 +94,20 @@ impl Recorder {
         Self {
             absences: Absences::new(entries),
             removed: Recent::new(REMOVED),
-            invalidated: Recent::new(REMOVED),
+            tracer: OnceLock::new(),
+            catch_ups: CatchUps::default(),
             misses: Recent::new(MISSES),
             seen_tags: seen_tags::SeenTags::new(),
             reloads: Reloads::default(),
             broken: broken::Broken::new(),
             lagged: broken::Broken::new(),
             accesses: OnceLock::new(),
+        }
+    }
+
+    fn found_invalid(&self, key: KeyRef<'_>, entry: &Entry) {
+        if let Some(tracer) = self.tracer.get() {
+            tracer.found_invalid(key, entry);
         }
     }
 

@@ -50,6 +50,7 @@ const FILES: &[File] = files![
     "views/memory.js",
     "views/audit.js",
     "views/overview.js",
+    "views/recipe.js",
     "fonts/inter.woff2",
     "fonts/mono.woff2",
     "fonts/OFL.txt",

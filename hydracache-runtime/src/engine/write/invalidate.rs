@@ -158,9 +158,9 @@ impl Engine {
             let _writing = self.writing(Written::Tag(&form));
             self.end_tag(&form);
         }
-        // No user has written such a tag, so counters and events leave it out. Only the audit must know.
+        // No user has written such a tag, so counters and events leave it out.
         if tag::Reserved::is_internal(tag) {
-            self.tell_checkers(Scope::Tag, tag.into(), by);
+            self.record_invalidation(Scope::Tag, tag.into(), None, by);
             return Ok(());
         }
         self.tally.direct.increment(Count::TagInvalidation);

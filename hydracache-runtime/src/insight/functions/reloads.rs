@@ -11,6 +11,7 @@ use smol_str::SmolStr;
 
 use crate::base::sync::PlainMutex;
 use crate::engine::Engine;
+use crate::functions::descriptors::call_site::{CacheChoice, CallSite};
 use crate::insight::numbers::millis;
 use crate::observe::observe;
 
@@ -19,6 +20,8 @@ const ATTENTION: Duration = Duration::from_secs(600);
 
 /// How many values are remembered. When there are more, all are forgotten.
 const KNOWN: usize = 20_000;
+
+const NO_SERDE: &str = "that needs a value with both `Serialize` and `Deserialize`";
 
 /// The comparison for one cache.
 #[derive(Debug, Default)]
@@ -37,6 +40,8 @@ struct Comparison {
 pub(crate) struct Compared {
     pub(crate) sampled: u64,
     pub(crate) unchanged: u64,
+    /// A value could not be encoded. For a generic function, nothing else tells that.
+    has_unencodable: bool,
 }
 
 /// The result for one function.
@@ -46,6 +51,24 @@ pub(crate) struct ReloadReport {
     unchanged: u64,
     /// The median time between two uses of a key.
     gap_p50_ms: f64,
+    /// Why no reload is compared, however many there are. The text follows a "because".
+    #[serde(skip_serializing_if = "Option::is_none")]
+    not_compared: Option<&'static str>,
+}
+
+impl ReloadReport {
+    /// Adds the reason for `not_compared` that the declaration of the function gives, if any.
+    pub(super) fn with_reason_of(self, site: Option<&CallSite>) -> Self {
+        let reason = match site {
+            Some(site) if site.cache() == CacheChoice::Expression => {
+                "the function chooses its cache on each call"
+            }
+            Some(site) if site.says_memory_only() => "the function has `memory_only`",
+            Some(site) if site.is_memory_only() => NO_SERDE,
+            _ => return self,
+        };
+        Self { not_compared: Some(reason), ..self }
+    }
 }
 
 impl Comparison {
@@ -63,9 +86,10 @@ impl ReloadCheck {
         let mut comparison = self.0.lock();
         let comparison = comparison.get_or_insert_with(|| Comparison::start(engine));
         comparison.looked_at = Instant::now();
-        let Compared { sampled, unchanged } =
+        let Compared { sampled, unchanged, has_unencodable } =
             comparison.by_namespace.get(namespace).copied().unwrap_or_default();
-        ReloadReport { sampled, unchanged, gap_p50_ms: gap.map_or(0.0, millis) }
+        let not_compared = if has_unencodable && sampled == 0 { Some(NO_SERDE) } else { None };
+        ReloadReport { sampled, unchanged, gap_p50_ms: gap.map_or(0.0, millis), not_compared }
     }
 
     /// What a running comparison has found for a namespace. Comparing hashes each stored value, so a health
@@ -84,15 +108,21 @@ impl ReloadCheck {
             return;
         }
         for (key, entry) in observe(engine).reloads.take() {
-            // A memory-only value cannot be compared.
-            let Some(value) = entry.stored.value_hash(engine.codec()) else { continue };
+            let namespace = entry.tags.namespace_name();
+            let Some(value) = entry.stored.value_hash(engine.codec()) else {
+                // A cached error has no value.
+                if entry.stored.value().is_some() {
+                    running.by_namespace.entry(namespace.into()).or_default().has_unencodable = true;
+                }
+                continue;
+            };
             if running.values.len() == KNOWN {
                 running.values.clear();
             }
             let before = running.values.insert(key.as_ref().hash(), value);
             // The first value of a key is no reload.
             if let Some(before) = before {
-                let compared = running.by_namespace.entry(entry.tags.namespace_name().into()).or_default();
+                let compared = running.by_namespace.entry(namespace.into()).or_default();
                 compared.sampled += 1;
                 compared.unchanged += u64::from(before == value);
             }

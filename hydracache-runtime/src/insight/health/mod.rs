@@ -5,11 +5,13 @@
 //! | `report.rs` | the checks of caches, buses, tiers and the cluster, and the whole report |
 //! | `problems.rs` | the lasting mistakes of `problem/`, as warnings |
 //! | `warnings.rs` | rules that find functions which waste time or do not work |
+//! | `catch_up.rs` | the rule about the waits of `catch_up` |
 //! | `reach.rs` | whether a frequent write ends more entries than it must |
 //! | `parent.rs` | the tag to advise for the rows of one parent |
 //! | `audit.rs` | what the audits of all caches have found |
 
 mod audit;
+mod catch_up;
 mod parent;
 mod problems;
 mod reach;

@@ -6,6 +6,10 @@ use crate::functions::entity::EntityDescriptor;
 use crate::functions::submitted;
 use crate::insight::writes::invalidated_by::InvalidatedBy;
 
+/// Ends each advice to narrow a read. The page cannot see which other reads rely on the tags of a write.
+const SAFELY: &str = "Remove no tag from a write. Confirm the change with the audit's dry run. See \
+                      `docs/reference/rows.md#narrow-a-list`";
+
 /// What one write invalidates.
 #[derive(Clone, Copy)]
 pub(super) enum Reach {
@@ -22,6 +26,8 @@ pub(super) enum Reach {
         parent: Option<Parent>,
         has_arguments: bool,
     },
+    /// Each entry that contains a row of an entity, however narrow its other tags are.
+    Collection { entity: &'static str, has_parent: bool },
     /// All entries with a tag that names no row.
     SharedTag,
     /// All entries of the function, or all with a prefix.
@@ -64,6 +70,12 @@ impl Reach {
             if !invalidates_other_rows || !can_narrow(entity) {
                 return exact;
             }
+            if of_row.is_none() {
+                return Self::Collection {
+                    entity: entity.entity(),
+                    has_parent: Parent::of(entity, site).is_some(),
+                };
+            }
             return Self::AnyRow {
                 entity: entity.entity(),
                 wildcard: None,
@@ -88,6 +100,7 @@ impl Reach {
     pub(super) fn has_better_tags(self) -> bool {
         match self {
             Self::AnyRow { wildcard, parent, .. } => wildcard.is_some() || parent.is_some(),
+            Self::Collection { has_parent, .. } => has_parent,
             Self::SharedTag => true,
             Self::Exact { .. } | Self::Function => false,
         }
@@ -95,9 +108,13 @@ impl Reach {
 
     pub(super) fn cure(self, by: &InvalidatedBy) -> String {
         let InvalidatedBy { function, target, file, line, .. } = by;
-        let place = if by.is_trigger() { String::new() } else { format!(" ({file}:{line})") };
+        let place = if file.is_empty() { String::new() } else { format!(" ({file}:{line})") };
         let invalidates = format!("{function} invalidates `{target}` each time{place}");
         match self {
+            Self::Exact { has_entities: false } if by.scope == "tag" => format!(
+                "{invalidates}, before most entries are read again. If the value may be slightly stale, \
+                 replace this function's tags with a `ttl`"
+            ),
             Self::Exact { has_entities: false } => format!(
                 "{invalidates}, before most entries are read again. If the value may be slightly stale, give \
                  it a `ttl` and no invalidation"
@@ -107,8 +124,8 @@ impl Reach {
                  depends on, list those in `ignore_columns`"
             ),
             Self::Exact { has_entities: true } => format!(
-                "{invalidates}, before most entries are read again. If only some of these writes change the value, use a \
-                 tag that only those invalidate"
+                "{invalidates}, before most entries are read again. If only some of these writes change the value, give this \
+                 function a tag that only those invalidate. {SAFELY}"
             ),
             Self::AnyRow { entity, wildcard, parent, .. } => {
                 let mut sentences =
@@ -116,16 +133,21 @@ impl Reach {
                 sentences.extend(wildcard.map(|wildcard| deriving(entity, wildcard)));
                 sentences.extend(parent.map(|parent| parent.narrowing(by)));
                 if !self.has_better_tags() {
-                    let advice =
-                        "If only some of these writes can change it, use a tag that only those invalidate";
+                    let advice = "If only some of these writes can change it, give it a tag that only those invalidate";
                     sentences.push(advice.to_owned());
                 }
+                sentences.push(SAFELY.to_owned());
                 sentences.join(". ")
             }
-            Self::SharedTag => format!(
-                "{function} clears the tag `{target}` each time{place}. A narrower tag would keep the entries \
-                 that it does not change"
+            Self::Collection { entity, .. } => format!(
+                "{invalidates}, and so every value that contains a `{entity}`. Narrowing this function alone \
+                 would not help: the manual has a recipe for writes to many rows. {SAFELY}"
             ),
+            Self::SharedTag => format!(
+                "{function} clears the tag `{target}` each time{place}. A narrower tag on this function would keep \
+                 more entries. Replace the function's tag, and add the new one to each write that changes them. {SAFELY}"
+            ),
+            Self::Function if by.scope == "cache" => format!("{function} flushes the cache each time{place}"),
             Self::Function => invalidates,
         }
     }

@@ -22,7 +22,7 @@ use crate::insight::rows::totals::Totals;
 use crate::insight::writes::invalidated_by::{InvalidatedBy, writes_per_minute};
 
 /// A rule about wasted time needs at least this many calls.
-const FEWEST_CALLS: u64 = 20;
+pub(super) const FEWEST_CALLS: u64 = 20;
 
 /// A function that was not called for this long after the start is worth a hint, in seconds.
 const LONG_UNUSED: f64 = 600.0;
@@ -263,13 +263,14 @@ fn new_key_on_every_call(facts: &Facts<'_>) -> Option<Warning> {
     Some(facts.warning(Severity::Warning, "new_key_every_call", text, cure))
 }
 
-/// A write that runs at least once a minute causes many of the misses.
+/// Frequent writes cause many of the misses. The advice is about the one that has caused the most.
 fn invalidated_often(facts: &Facts<'_>) -> Option<Warning> {
     let totals = facts.totals();
-    let by = facts.invalidated_by.iter().find(|by| by.per_minute >= 1.0 && by.entries_ended > 0)?;
+    let by = facts.invalidated_by.first()?;
+    let is_frequent = facts.invalidated_by.iter().any(|by| by.per_minute >= 1.0 && by.entries_ended > 0);
     let misses_often = totals.misses * 5 >= totals.calls;
     let is_main_reason = facts.missed_by_invalidation() * 2 >= totals.misses;
-    if totals.calls < FEWEST_CALLS || !misses_often || !is_main_reason {
+    if totals.calls < FEWEST_CALLS || !is_frequent || !misses_often || !is_main_reason {
         return None;
     }
     let reach = Reach::of(by, facts.subject.site()?);
@@ -287,7 +288,7 @@ fn invalidated_often(facts: &Facts<'_>) -> Option<Warning> {
 /// Invalidations cause most reloads, and most reloads bring the same value again. That can happen at a high
 /// hit ratio, and with rare writes.
 fn unchanged_reloads(facts: &Facts<'_>) -> Option<Warning> {
-    let Compared { sampled, unchanged } = facts.reloads?;
+    let Compared { sampled, unchanged, .. } = facts.reloads?;
     let totals = facts.totals();
     let reloads = totals.misses.saturating_sub(totals.missed_because(MissReason::First));
     let is_main_reason = facts.missed_by_invalidation() * 2 > reloads;

@@ -21,11 +21,13 @@ pub(crate) struct Savings {
     untimed_calls: u64,
 }
 
-/// The writes of all caches that have waited for their confirmation.
+/// The waits of all caches outside cached functions: for the confirmation of a write, and in `catch_up`.
 #[derive(Debug, Clone, Copy, Serialize)]
-pub(crate) struct WritesReport {
+pub(crate) struct WaitsReport {
     writes: u64,
     write_wait_ms: f64,
+    catch_ups: u64,
+    catch_up_wait_ms: f64,
 }
 
 impl Savings {
@@ -46,13 +48,12 @@ impl Savings {
         }
     }
 
-    /// Adds the savings of all rows, and subtracts the waits of writes. A write belongs to no cached
-    /// function, so only the sum has its time.
-    pub(crate) fn sum(all: &[Self], writes: WritesReport) -> Self {
+    /// Adds the savings of all rows, and subtracts the waits that belong to none of them.
+    pub(crate) fn sum(all: &[Self], waits: WaitsReport) -> Self {
         let sum = |of: fn(&Self) -> f64| all.iter().map(of).sum::<f64>();
         Self {
-            saved_ms: rounded(sum(|one| one.saved_ms) - writes.write_wait_ms),
-            lost_ms: rounded(sum(|one| one.lost_ms)),
+            saved_ms: rounded(sum(|one| one.saved_ms) - waits.write_wait_ms - waits.catch_up_wait_ms),
+            lost_ms: rounded(sum(|one| one.lost_ms) + waits.catch_up_wait_ms),
             sharing_ms: rounded(sum(|one| one.sharing_ms)),
             untimed_calls: all.iter().map(|one| one.untimed_calls).sum(),
         }
@@ -60,11 +61,16 @@ impl Savings {
 }
 
 impl Insight {
-    /// The writes of the last 15 minutes. The row of the direct calls of each cache counts them.
-    pub(crate) fn recent_writes(&self) -> WritesReport {
+    /// The waits of the last 15 minutes. The row of the direct calls of each cache counts them.
+    pub(crate) fn recent_waits(&self) -> WaitsReport {
         let direct = (0..self.subjects.len()).filter(|at| self.subjects[*at].is_direct());
         let sum = direct.fold(Totals::default(), |sum, at| sum.plus(&self.window(at).0.totals));
-        WritesReport { writes: sum.writes, write_wait_ms: millis(float(sum.write_wait)) }
+        WaitsReport {
+            writes: sum.writes,
+            write_wait_ms: millis(float(sum.write_wait)),
+            catch_ups: sum.catch_ups,
+            catch_up_wait_ms: millis(float(sum.catch_up_wait)),
+        }
     }
 }
 

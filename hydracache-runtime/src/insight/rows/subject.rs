@@ -1,5 +1,7 @@
 //! [`Subject`]: a row in the list of functions.
 
+use std::sync::atomic::Ordering;
+
 use super::totals::Totals;
 use crate::cache::HydraCache;
 use crate::event::queries::{QUERIES, Query};
@@ -7,6 +9,7 @@ use crate::event::{Counters, Histogram};
 use crate::functions::descriptors::call_site::CallSite;
 use crate::functions::descriptors::function_state::FunctionState;
 use crate::functions::runtime::Runtime;
+use crate::observe::observe;
 use crate::sharing::link;
 
 /// An annotated function, a database query, or the other calls of a cache.
@@ -89,10 +92,12 @@ impl Subject {
     /// The numbers since the start. `None` if there was no call.
     pub(crate) fn totals(&self) -> Option<Totals> {
         let mut totals = Totals::of(self.counters()?);
-        // A write belongs to no cached function, so the row of the direct calls has those of the whole cache.
-        if let Source::Direct(cache) = &self.source
-            && let Some(link) = link(&cache.engine)
-        {
+        // These waits belong to no cached function, so the row of the direct calls has them.
+        let Source::Direct(cache) = &self.source else { return Some(totals) };
+        let catch_ups = &observe(&cache.engine).catch_ups;
+        totals.catch_ups = catch_ups.count.load(Ordering::Relaxed);
+        totals.catch_up_wait = catch_ups.nanos.load(Ordering::Relaxed);
+        if let Some(link) = link(&cache.engine) {
             totals.writes = link.waits.times.histogram().count();
             totals.write_wait = link.waits.times.total();
         }

@@ -33,6 +33,9 @@ pub(crate) struct Totals {
     /// calls has those of the whole cache.
     pub(crate) writes: u64,
     pub(crate) write_wait: u64,
+    /// The same for the calls of `catch_up` and `try_catch_up`.
+    pub(crate) catch_ups: u64,
+    pub(crate) catch_up_wait: u64,
     /// The time that finished loaders took, in nanoseconds.
     pub(crate) load_time: u64,
     pub(crate) finished_loads: u64,
@@ -102,6 +105,8 @@ impl Totals {
             shared_values: each(self.shared_values, other.shared_values),
             writes: each(self.writes, other.writes),
             write_wait: each(self.write_wait, other.write_wait),
+            catch_ups: each(self.catch_ups, other.catch_ups),
+            catch_up_wait: each(self.catch_up_wait, other.catch_up_wait),
             load_time: each(self.load_time, other.load_time),
             finished_loads: each(self.finished_loads, other.finished_loads),
             missed: std::array::from_fn(|at| each(self.missed[at], other.missed[at])),

@@ -2,13 +2,43 @@
 
 use serde::Serialize;
 
-use crate::engine::Scope;
+use crate::engine::{Initiator, Scope};
 use crate::functions::descriptors::invalidator::Invalidator;
 use crate::functions::submitted;
 use crate::observe::journal::Author;
+use crate::sharing::tier_protocol::TIER;
 
 /// The name of each place that is no attribute.
 pub(super) const DIRECT_CALL: &str = "direct call";
+
+/// Where a write of the application comes from.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Origin {
+    /// A file and a line.
+    Code(&'static str, u32),
+    Trigger,
+    /// All other processes count as one, because their names change with each start.
+    OtherProcess,
+}
+
+impl Origin {
+    /// `None` for an invalidation by an operator, or by the cache itself.
+    pub(super) fn of(by: Initiator<'_>, scope: Scope) -> Option<Self> {
+        match by {
+            Initiator::At(place) => Some(Self::Code(place.file(), place.line())),
+            // A follower gives this name to the outbox rows that no process has signed.
+            Initiator::Node("trigger") => Some(Self::Trigger),
+            // These also flush after a lost connection.
+            Initiator::Node(TIER | "cluster") if scope == Scope::Everything => None,
+            Initiator::Node(_) => Some(Self::OtherProcess),
+            Initiator::Person(_)
+            | Initiator::Bus
+            | Initiator::Caller
+            | Initiator::Refresh
+            | Initiator::Sweep => None,
+        }
+    }
+}
 
 /// A place in the source code that invalidates.
 #[derive(Debug, Clone, Default, Serialize)]

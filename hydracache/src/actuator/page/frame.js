@@ -56,7 +56,7 @@ export const footer = ({ view, argument, root }) =>
     'footer',
     { class: 'foot' },
     h('span', null, `${[root.application, root.version].filter(Boolean).join(' ')}, up ${spell(Date.now() - root.started)}`),
-    h(
+    view.reads({ argument, root }).length > 0 && h(
       'span',
       null,
       'This view as JSON: ',

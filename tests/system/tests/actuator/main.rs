@@ -6,6 +6,7 @@ mod access;
 mod actix;
 mod advice;
 mod blame;
+mod catch_up;
 mod client;
 mod elsewhere;
 mod events;
@@ -18,6 +19,7 @@ mod nested_and_audit;
 #[cfg(feature = "browser")]
 mod page;
 mod reasons;
+mod reloads;
 mod routes;
 mod samples;
 mod savings;

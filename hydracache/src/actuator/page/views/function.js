@@ -110,6 +110,8 @@ function ttl({ reloads, ttl_ms: ttlMs, missed, misses: all, calls }) {
     return area({ question, answer: 'No TTL would help: hardly any key is asked for twice.' });
   if (missed.first > all * 0.9)
     return area({ question, answer: 'A longer one would not help: nearly all misses were for new keys.' });
+  if (reloads.not_compared)
+    return area({ question, answer: prose(`Reloads are not compared, because ${reloads.not_compared}.`) });
   if (!reloads.sampled) return area({ question, answer: 'Too few reloads to tell.' });
   const same = reloads.unchanged / reloads.sampled;
   return area(
@@ -156,12 +158,14 @@ function invalidators({ invalidated_by: list, reads, reads_keys: keys }) {
     { label: 'Function', cell: (each) => [h('span', { class: 'name' }, each.function), ' ', place(each)] },
     { label: 'Clears', kind: 'wide', cell: (each) => code(each.target) },
     { label: 'Per minute', kind: 'number', cell: (each) => rate(each.per_minute) },
+    { label: 'Reloads', kind: 'number wide', cell: (each) => count(each.entries_ended ?? 0) },
   ];
-  // The first has ended the most entries.
+  // The first has caused the most reloads.
   const [most] = list;
+  const times = most.per_minute > 0 && most.per_minute < 1 ? 'less than once' : plural(Math.round(most.per_minute), 'time');
   return area(
-    { question, answer: `${most.function}, ${plural(Math.round(most.per_minute), 'time')} a minute.` },
-    table({ label: 'Invalidators', columns, rows: list, keyOf: (each) => `${each.file}:${each.line}`, kind: 'plain wraps' }),
+    { question, answer: `${most.function}, ${times} a minute.` },
+    table({ label: 'Invalidators', columns, rows: list, keyOf: (each) => `${each.function} ${each.file}:${each.line}`, kind: 'plain wraps' }),
   );
 }
 

@@ -40,7 +40,7 @@ async fn the_tag_of_one_row_is_not_called_too_wide_and_its_entries_have_their_ow
     let warning = with_single_rows(1).await.remove(0);
     let cure = warning["cure"].as_str().unwrap();
     assert!(warning["text"].as_str().unwrap().ends_with("entries live 50 s"), "{warning}");
-    assert!(!cure.contains("narrower") && cure.contains("a `ttl` and no invalidation"), "{cure}");
+    assert!(!cure.contains("narrower") && cure.contains("this function's tags with a `ttl`"), "{cure}");
 }
 
 #[derive(Clone, HydraCacheEntity)]
@@ -115,8 +115,7 @@ async fn the_rate_counts_each_write_once() {
     fn dismiss() {}
 
     const WRITES: f64 = 40.0;
-    // The rate is by the real time, of which at least a second counts. The other tests of this process may
-    // push writes out of the journal, which only lowers it.
+    // The rate is by the real time, of which at least a second counts.
     let mut rates = Vec::new();
     for _ in 0..20 {
         let began = std::time::Instant::now();

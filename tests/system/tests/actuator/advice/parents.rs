@@ -53,7 +53,7 @@ async fn a_list_gets_a_tag_of_its_own_and_not_that_of_the_parents_row() {
     let after = while_uploading(|id| _ = narrowed(id)).await;
     assert_cured("invalidated_often", "tag it `photos` and `photos_of:{album_id}`.", [&before, &after]);
     let cure = &before["invalidated_often"];
-    for part in ["If `album_id` chooses the rows", "`photo:{id}`, but not `photos`", "a limit or a second"] {
+    for part in ["If `album_id` chooses the rows", "old and new tag", "dry run", "rows.md#narrow-a-list"] {
         assert!(cure.contains(part), "`{part}` is missing in: {cure}");
     }
     assert!(!cure.contains("`album:"), "{cure}");
@@ -135,4 +135,54 @@ async fn a_value_without_the_tags_of_its_rows_needs_the_tag_from_each_write() {
     for cure in [&before["invalidated_often"], &without_ids["invalidated_often"]] {
         assert!(cure.contains("old and new tag") && !cure.contains("An insert"), "{cure}");
     }
+}
+
+#[invalidates(tags = ["photos"])]
+fn hide_all() {}
+
+#[tokio::test]
+async fn advice_to_narrow_is_short_and_removes_no_tag_from_a_write() {
+    #[cached(tags = ["photo:*"])]
+    fn total(album_id: u64) -> u64 {
+        album_id
+    }
+    #[cached]
+    fn listed(album_id: u64) -> Vec<Photo> {
+        photos(album_id)
+    }
+
+    let reads: [fn(u64); 2] = [|id| _ = total(id), |id| _ = listed(id)];
+    for read in reads {
+        let of_many_rows = advice(local(), async |_, _| {
+            (0..20).for_each(read);
+            hide_all();
+        })
+        .await;
+        let of_many_rows = &of_many_rows["invalidated_often"];
+        for cure in [&cure(read).await, of_many_rows] {
+            assert!(!cure.contains("but not") && cure.contains("Remove no tag from a write"), "{cure}");
+            assert!(cure.contains("dry run") && cure.ends_with("rows.md#narrow-a-list`"), "{cure}");
+            assert!(cure.split(' ').count() <= 60, "{cure}");
+        }
+        assert!(
+            !of_many_rows.contains("`photos` and"),
+            "the write would still invalidate it: {of_many_rows}"
+        );
+    }
+}
+
+#[tokio::test]
+async fn single_rows_are_traced_to_the_write_of_their_collection() {
+    #[cached]
+    fn photo(id: u64) -> Photo {
+        Photo { id, album_id: 1 }
+    }
+
+    let cures = advice(local(), async |round, _| (photo(round % 2), hide_all())).await;
+    assert!(cures["invalidated_often"].contains("every value that contains a `photo`"), "{cures:?}");
+}
+
+#[test]
+fn the_manual_has_the_recipe_that_the_advice_links_to() {
+    assert!(include_str!("../../../../../docs/reference/rows.md").contains("# Narrow a list"));
 }

@@ -30,7 +30,7 @@ const ROWS: &str = "[...document.querySelectorAll('.memoized tbody tr')]
     .filter(([name]) => /::(fibonacci|slug)$/.test(name))";
 
 /// Returns the address of the page.
-async fn serve(routes: Router) -> String {
+pub(super) async fn serve(routes: Router) -> String {
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
     let page = format!("http://{}/ui/", listener.local_addr().unwrap());
     tokio::spawn(async { axum::serve(listener, routes).await });

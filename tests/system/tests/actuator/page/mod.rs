@@ -4,3 +4,4 @@
 mod cluster;
 mod memoized;
 mod nginx;
+mod replicas;
