@@ -7,9 +7,8 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use super::answer::Answer;
 use crate::audit::{Comparison, View, printed, process};
-use crate::entry::content::AnyValue;
+use crate::entry::content::{AnyValue, AsDebug};
 use crate::entry::encoding::read_back::ReadBack;
-use crate::entry::value::AsDebug;
 
 impl Answer {
     /// Compares the values with `==` and `Debug`, after the usual `comparison` has found no difference.
