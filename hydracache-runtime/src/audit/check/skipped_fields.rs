@@ -40,6 +40,10 @@ fn holds(test: &dyn Fn() -> bool) -> bool {
 }
 
 fn differ_by_debug(as_debug: AsDebug, cached: &AnyValue, now: &AnyValue) -> bool {
+    // Otherwise every release build would link the parser of `Debug` texts.
+    if !cfg!(debug_assertions) {
+        return false;
+    }
     let Some(cached) = printed::whole_text(as_debug(cached)) else { return false };
     let Some(now) = printed::whole_text(as_debug(now)) else { return false };
     // Equal texts need no parsing. Other texts prove nothing, because a map may have any order.
