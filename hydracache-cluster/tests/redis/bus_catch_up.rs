@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use hydracache_runtime::testing::ManualClock;
-use hydracache_runtime::{CacheInvalidationBus, CacheInvalidationReceive};
+use hydracache_runtime::{CacheInvalidationBus, CacheInvalidationReceive, HydraCache};
 use test_tools::wait::until;
 
 use crate::bus_losses::{invalidate_by_job, replace_stream};
@@ -89,22 +89,41 @@ fn calls_share_requests_write_nothing_and_open_no_connection() {
     });
 }
 
+/// Off by at most one, because the subscription may be in the middle of a read.
+async fn commands_of_five_calls(server: &Server, reader: &HydraCache) -> u64 {
+    // Each read of the subscription has an `XREVRANGE` too.
+    let commands = || loop {
+        let reads = calls(server, "xread");
+        let ranges = calls(server, "xrevrange");
+        if calls(server, "xread") == reads {
+            return ranges - reads;
+        }
+    };
+    reader.catch_up().await.unwrap();
+    let before = commands();
+    for _ in 0..5 {
+        reader.catch_up().await.unwrap();
+    }
+    commands() - before
+}
+
 #[test]
 fn a_call_costs_one_command() {
     let _turn = turn();
     let Some(server) = Server::start() else { return };
     let reader = replica(&server.url());
-    // Each read of the subscription has an `XREVRANGE` too.
-    let commands = || calls(&server, "xrevrange").saturating_sub(calls(&server, "xread"));
-    run(async {
-        reader.catch_up().await.unwrap();
-        let before = commands();
-        for _ in 0..50 {
-            reader.catch_up().await.unwrap();
-        }
-        let sent = commands() - before;
-        assert!((45..=55).contains(&sent), "{sent} commands");
-    });
+    // A busy machine can make the server look distant.
+    run(until("each call takes one command", async || commands_of_five_calls(&server, &reader).await == 5));
+}
+
+#[test]
+fn a_distant_server_gets_both_commands_at_once_so_that_a_burst_adds_no_round_trip() {
+    let _turn = turn();
+    let Some(server) = Server::start() else { return };
+    let far = crate::proxy::far_away(server.port, Duration::from_millis(15));
+    let reader = replica(&format!("redis://127.0.0.1:{far}"));
+    let sent = run(commands_of_five_calls(&server, &reader));
+    assert!(sent >= 9, "{sent} commands");
 }
 
 #[test]

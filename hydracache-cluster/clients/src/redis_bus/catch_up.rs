@@ -1,6 +1,7 @@
 //! `catch_up`: asks for the number of the last message, and waits until the cache has applied it.
 
 use std::sync::Arc;
+use std::time::{Duration, Instant};
 
 use async_trait::async_trait;
 use hydracache_runtime::ReadProgress;
@@ -17,6 +18,9 @@ use crate::time_limit::within;
 
 /// For how many requests the stream counts as busy after the cache was far behind.
 const BUSY_REQUESTS: u32 = 100;
+
+/// The longest round trip that is worth risking to save a command. A longer one could make calls time out.
+const QUICK: Duration = Duration::from_millis(10);
 
 /// The answer to one request.
 #[derive(Debug, Clone, Copy)]
@@ -45,6 +49,8 @@ struct Requests {
     /// How many further requests assume that the cache is far behind. Looking nearby first would cost those a
     /// second round trip.
     busy_requests: u32,
+    /// The last request took at most [`QUICK`].
+    was_quick: bool,
 }
 
 /// Starts the task for one subscription. It ends when the result is dropped.
@@ -56,7 +62,8 @@ pub(super) fn start(
     let (waiting, calls) = mpsc::unbounded_channel();
     let applied = subscription.applied.subscribe();
     let alarm = Arc::clone(&subscription.alarm);
-    let requests = Requests { shared, applied: applied.clone(), alarm, link: None, busy_requests: 0 };
+    let requests =
+        Requests { shared, applied: applied.clone(), alarm, link: None, busy_requests: 0, was_quick: false };
     background.spawn(requests.answer(calls));
     Arc::new(Calls { waiting, applied, progress: subscription.progress.clone() })
 }
@@ -103,7 +110,10 @@ impl Requests {
         // The calls are taken before the request is sent, so none gets an answer from before it began.
         while calls.recv_many(&mut sharing, usize::MAX).await > 0 {
             let from = *self.applied.borrow();
-            let end = match self.end(from.place).await {
+            let began = Instant::now();
+            let answer = self.end(from.place).await;
+            self.was_quick = began.elapsed() <= QUICK;
+            let end = match answer {
                 Ok(end) => end,
                 Err(problem) => {
                     tracing::debug!(
@@ -165,7 +175,8 @@ impl Requests {
         if Some(link.identity().data) != from.stream {
             link.identify().await?;
         }
-        if self.busy_requests == 0
+        if self.was_quick
+            && self.busy_requests == 0
             && let Some(end) = self.shared.nearby_end(link, from).await?
         {
             return Ok(Some(end));
