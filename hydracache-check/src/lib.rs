@@ -1,1 +1,61 @@
 //! A test that finds writes which do not invalidate a cached query.
+//!
+//! It reads your source and migrations, and compares each write with the queries of your `#[cached]`
+//! functions. It needs no database, and adds no code to your program.
+//!
+//! Add this crate as a dev-dependency. Call it in a test that links the whole service: for a binary, put the
+//! test into `main.rs`.
+//!
+//! ```no_run
+//! hydracache_check::queries().allow_column("users.visits", "may be a minute old").run();
+//! ```
+//!
+//! If a write leaves a read stale, the test fails with a fix:
+//!
+//! ```text
+//! src/club.rs:64: `delete_user` deletes from `sessions` (a cascade from `users`), but does not invalidate `session`
+//!   its tags: user:{id}
+//!   fix: add `sessions` to the tags of `delete_user`, which reloads every value with that tag
+//! ```
+//!
+//! If the stale value is fine, add an [exception](Queries#exceptions).
+//!
+//! # What it compares
+//!
+//! | write | must invalidate |
+//! |---|---|
+//! | delete | each read of the table, and of the tables that it cascades to |
+//! | update | each read that uses one of its columns |
+//! | insert | each read of the table, unless it finds its row by the primary key |
+//!
+//! A read has the queries of the functions that it calls. A write is covered if its own function invalidates
+//! the read, or if each caller is covered.
+//!
+//! The check compares tables and columns, but not ids. HydraCache's audit finds a tag with the wrong id.
+//!
+//! # Doubt
+//!
+//! The test also fails for:
+//!
+//! - a program in which no cached function has a query, or which has no schema;
+//! - a cached query with computed tags;
+//! - an attribute that is not linked into the test;
+//! - a Rust file or a foreign key that does not parse;
+//! - a write that is not understood, and may change a cached table.
+//!
+//! The summary lists what else the check could not follow, such as triggers. That includes SQL which does not
+//! parse, has more than 10,000 tokens, or is nested more than 32 levels deep. Only its tables count, with all
+//! their columns. Without the compiler's types, the check cannot promise to see every write.
+
+// The pipeline is in `check.rs`: source, schema, queries, program, comparison, report.
+mod check;
+mod comparison;
+mod exceptions;
+mod program;
+mod queries;
+mod report;
+mod schema;
+mod source;
+mod tokens;
+
+pub use check::{Queries, queries};

@@ -1,0 +1,257 @@
+//! Chooses the fixes for a gap.
+//!
+//! A fix must make the value fresh, and not only silence the check. So it has an id only if the query shows
+//! which column holds that id. A coarse fix needs no id, and always works.
+
+use std::collections::BTreeSet;
+
+use hydracache_runtime::check_support::Row;
+
+use super::Gap;
+use crate::program::{Program, Read};
+use crate::queries::effects::{ALL, Kind, Transaction, Use};
+use crate::source::FunctionId;
+
+pub(crate) enum Fix {
+    /// Tags for the write, such as `books_of:<the row's author_id>`.
+    Exact(Vec<String>),
+    /// A tag without an id for the write.
+    SharedTag(String),
+    /// A tag such as `team:*` for the read, because the write invalidates the rows of this entity.
+    AnyRow { read: FunctionId, entity: String },
+    /// `all(path)` for the write.
+    AllEntries { path: String },
+    /// A new tag for the read and the write. It is a wildcard, because any other tag would narrow a list.
+    NewTag { read: FunctionId, tag: String },
+}
+
+/// The exact fix if there is one, and then a coarse one.
+pub(crate) fn fixes(program: &Program, gap: &Gap) -> Vec<Fix> {
+    let shared =
+        program.effects[gap.concern.read].shares_entries_of.filter(|id| program.reads.contains_key(id));
+    let id = shared.unwrap_or(gap.concern.read);
+    let read = &program.reads[&id];
+    let choice = Choice {
+        program,
+        gap,
+        id,
+        read,
+        tags: read.links.tags().into_iter().flatten().collect(),
+        table: &gap.concern.change.table,
+        row: gap.concern.row_for(read),
+    };
+    choice.exact().map(Fix::Exact).into_iter().chain([choice.coarse()]).collect()
+}
+
+struct Choice<'a> {
+    program: &'a Program<'a>,
+    gap: &'a Gap<'a>,
+    /// The function that owns the stale entries.
+    id: FunctionId,
+    read: &'a Read<'a>,
+    tags: Vec<&'static str>,
+    table: &'a str,
+    row: Row,
+}
+
+/// A tag with one placeholder: `user:{id}:orders` has `user:`, `id` and `:orders`.
+struct Template<'a> {
+    before: &'a str,
+    argument: &'a str,
+    after: &'a str,
+}
+
+impl Choice<'_> {
+    fn exact(&self) -> Option<Vec<String>> {
+        // A list with a limit also depends on rows that it does not contain, so its own tag is the safer one.
+        if self.read.links.is_list() {
+            self.tags_of_arguments().or_else(|| self.tag_of_row())
+        } else {
+            self.tag_of_row().or_else(|| self.tags_of_arguments())
+        }
+    }
+
+    /// `user:<the row's id>`, if the read contains the row or depends on any row.
+    fn tag_of_row(&self) -> Option<Vec<String>> {
+        // The write does not know which rows its cascade changes.
+        if self.gap.concern.change.cascade_of.is_some() {
+            return None;
+        }
+        let mut wildcards = self.tags.iter().filter_map(|tag| tag.strip_suffix(":*"));
+        let entity =
+            wildcards.find(|name| self.is_name_of_table(name)).or_else(|| self.contained_entity())?;
+        let [key] = &self.program.schema.tables.get(self.table)?.key[..] else { return None };
+        let works = self.read.links.is_invalidated_by(&format!("{entity}:{{}}"), self.row);
+        works.then(|| vec![format!("{entity}:<the row's {key}>")])
+    }
+
+    /// The table's entity, if the read returns the rows that it uses. A second use may be a join with other
+    /// rows of the same table.
+    fn contained_entity(&self) -> Option<&'static str> {
+        let uses = self.read.uses.iter().filter(|used| used.table == self.table).count();
+        if uses > 1 || (self.row != Row::Contained && !self.read.links.is_list()) {
+            return None;
+        }
+        let with_id = self.program.attributes.entities.iter().filter(|entity| entity.id_field().is_some());
+        with_id
+            .map(|entity| entity.entity())
+            .find(|name| self.is_name_of_table(name) && self.read.links.contains_rows_of(name))
+    }
+
+    /// For each use, the read's tag whose placeholder is the value of one of the row's columns.
+    fn tags_of_arguments(&self) -> Option<Vec<String>> {
+        let mut tags = Vec::new();
+        let mut seen = BTreeSet::new();
+        for used in &self.gap.concern.uses {
+            let (Template { before, after, .. }, column) = self.tags.iter().find_map(|tag| {
+                let template = Template::of(tag)?;
+                let column =
+                    used.selectors.iter().find(|column| self.holds_argument(used, column, &template))?;
+                Some((template, column))
+            })?;
+            if seen.insert((before, column, after)) {
+                tags.extend(
+                    self.versions_of(column)?
+                        .iter()
+                        .map(|version| format!("{before}<the row's {version}{column}>{after}")),
+                );
+            }
+        }
+        Some(tags)
+    }
+
+    fn holds_argument(&self, used: &Use, column: &str, template: &Template) -> bool {
+        let subject = template.before.trim_end_matches(':');
+        let parent = column.trim_end_matches("_id");
+        let argument = template.argument.replace('.', "_");
+        // The read's only query has one parameter, which must come from its only argument.
+        let statements = self.read.body.iter().flat_map(|&id| &self.program.effects[id].statements);
+        let is_only_parameter = statements.count() == 1
+            && self.read.follows.len() == 1
+            && self.read.uses.iter().all(|other| other.selectors.len() <= 1)
+            && self.read.site.key_template() == format!("{{{}}}", template.argument);
+        let is_named_alike = if column == "id" {
+            // A second use of the table may find a row by another id, such as that of the parent.
+            let uses = self.read.uses.iter().filter(|other| other.table == self.table).count();
+            uses == 1
+                && (self.is_name_of_table(subject) || self.is_name_of_table(argument.trim_end_matches("_id")))
+        } else {
+            argument.trim_end_matches("_id") == parent
+                || subject == parent
+                || (used.selectors.len() == 1 && subject.strip_suffix("_of") == Some(self.table))
+        };
+        is_only_parameter || is_named_alike
+    }
+
+    /// Which values of the column the write must invalidate. `None` if it cannot know them.
+    fn versions_of(&self, column: &str) -> Option<&'static [&'static str]> {
+        let change = &self.gap.concern.change;
+        let table = self.program.schema.tables.get(self.table);
+        let is_key = table.is_some_and(|table| table.key == [column]);
+        let is_set = matches!(&change.kind, Kind::Update(set) if set.contains(column) || (set.contains(ALL) && !is_key));
+        if let Some(parent) = &change.cascade_of {
+            let is_known = table?.references.iter().any(|to| to.parent == *parent && to.columns == [column]);
+            return is_known.then_some(if is_set { &["old "] } else { &[""] });
+        }
+        let covers_old =
+            self.tags_of_write().any(|tag| self.read.links.is_invalidated_by(tag, Row::Contained));
+        Some(match (is_set, covers_old) {
+            (false, _) => &[""],
+            (true, true) => &["new "],
+            (true, false) => &["old ", "new "],
+        })
+    }
+
+    fn coarse(&self) -> Fix {
+        let mut plain = self.tags.iter().copied().filter(|tag| !tag.contains('{'));
+        let of_table = plain.clone().find(|tag| self.is_name_of_table(tag.trim_end_matches(":*")));
+        if let Some(tag) = of_table.or_else(|| self.collection()) {
+            Fix::SharedTag(tag.to_owned())
+        } else if let Some(entity) = self.entity_of_write() {
+            Fix::AnyRow { read: self.id, entity: entity.to_owned() }
+        } else if let Some(path) = self.path_of_read() {
+            Fix::AllEntries { path }
+        } else if let Some(tag) = plain.next() {
+            Fix::SharedTag(tag.to_owned())
+        } else {
+            Fix::NewTag { read: self.id, tag: format!("{}:*", self.table) }
+        }
+    }
+
+    fn collection(&self) -> Option<&'static str> {
+        let name = self.contained_entity()?;
+        let types = self.program.attributes.entities.iter().filter(|entity| entity.entity() == name);
+        types
+            .filter_map(|entity| entity.collection())
+            .find(|tag| self.read.links.is_invalidated_by(tag, self.row))
+    }
+
+    /// `team`, if the write invalidates `team:{id}` for the changed table or for the start of its cascade.
+    fn entity_of_write(&self) -> Option<&str> {
+        let parent = self.gap.concern.change.cascade_of.as_deref();
+        let mut entities = self.tags_of_write().filter_map(|tag| Some(tag.split_once(':')?.0));
+        entities.find(|name| {
+            self.is_name_of_table(name) || parent.is_some_and(|parent| self.is_name_of(parent, name))
+        })
+    }
+
+    /// The path for `all(..)`, if the write can refer to the read.
+    fn path_of_read(&self) -> Option<String> {
+        let source = self.program.source;
+        let read = &source.functions[self.id];
+        let write = &source.functions[self.gap.responsible];
+        let has_handle = read.owner.is_none() || source.has_attribute(read, "cached_impl");
+        let is_plain = self.read.site.value_type().is_some()
+            && self.read.site.cache() != hydracache_runtime::CacheChoice::Expression
+            && read.outer_generics.params.is_empty()
+            && source.cached_option(read, "handle").is_none();
+        let effects = &self.program.effects[self.gap.responsible];
+        let is_manual = matches!(effects.transaction, Transaction::OfDbCache(_));
+        if !has_handle || !is_plain || is_manual || !write.path.starts_with(&read.visible_in) {
+            return None;
+        }
+        // A method's `impl` block may be in another module than its type.
+        let parent = &read.path[..read.path.len() - 1];
+        if read.owner.is_some()
+            && !source.resolve(read.module, read.owner.as_slice()).iter().any(|path| path == parent)
+        {
+            return None;
+        }
+        let mut path: Vec<_> =
+            self.read.site.module().split("::").chain(read.owner.as_deref()).chain([&*read.name]).collect();
+        if read.path[0] == write.path[0] {
+            path[0] = "crate";
+        } else if !effects.callees.iter().any(|&callee| {
+            let callee = &source.functions[callee];
+            callee.path[0] == read.path[0] && callee.of_trait.is_none()
+        }) {
+            // Nothing shows that the write's crate depends on the read's.
+            return None;
+        }
+        Some(path.join("::"))
+    }
+
+    fn tags_of_write(&self) -> impl Iterator<Item = &str> {
+        self.program.invalidations(self.gap.responsible).flat_map(|write| &write.tags).map(String::as_str)
+    }
+
+    fn is_name_of_table(&self, name: &str) -> bool {
+        self.is_name_of(self.table, name)
+    }
+
+    /// Whether `name` is the table's own name, its singular, or its entity.
+    fn is_name_of(&self, table: &str, name: &str) -> bool {
+        matches!(table.strip_prefix(name), Some("" | "s" | "es"))
+            || table.strip_suffix("ies").is_some_and(|stem| name.strip_suffix('y') == Some(stem))
+            || self.program.attributes.entities_of_table(table).any(|entity| entity.entity() == name)
+    }
+}
+
+impl<'a> Template<'a> {
+    fn of(tag: &'a str) -> Option<Self> {
+        let (before, rest) = tag.split_once('{')?;
+        let (argument, after) = rest.split_once('}')?;
+        let is_plain = !argument.contains(['(', ' ', '{']) && !after.contains('{');
+        is_plain.then_some(Self { before, argument, after })
+    }
+}

@@ -1,0 +1,145 @@
+//! Finds the function of each linked attribute, and collects what each function invalidates.
+
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
+use std::path::{Path, PathBuf};
+
+use hydracache_runtime::check_support::{is_computed, tags_of_write};
+use hydracache_runtime::{CallSite, EntityDescriptor, Invalidator, Registry};
+
+use crate::queries::effects::{Effects, Invalidation};
+use crate::source::{FunctionId, Source, package_directory};
+
+#[derive(Default)]
+pub(crate) struct Attributes {
+    pub(crate) cached: BTreeMap<FunctionId, &'static CallSite>,
+    pub(crate) writes: BTreeMap<FunctionId, Invalidations>,
+    pub(crate) entities: Vec<&'static EntityDescriptor>,
+    /// The attributes that are in the source, but not in this test.
+    pub(crate) unlinked: BTreeMap<FunctionId, &'static str>,
+}
+
+/// What one function invalidates, with attributes or by hand.
+#[derive(Default)]
+pub(crate) struct Invalidations {
+    pub(crate) attributes: Vec<&'static Invalidator>,
+    pub(crate) tags: Vec<String>,
+    /// The cached functions whose handles it uses.
+    pub(crate) functions: BTreeSet<FunctionId>,
+    /// Why it counts as invalidating everything.
+    pub(crate) trusted: Option<&'static str>,
+}
+
+impl Attributes {
+    pub(super) fn of(source: &Source, effects: &[Effects]) -> Self {
+        let registry = Registry::of_this_program();
+        let locations = Locations::of(source);
+        let mut found = Self { entities: registry.entities().collect(), ..Self::default() };
+        for site in registry.functions() {
+            found
+                .cached
+                .extend(locations.find(site.file(), site.line(), site.function()).map(|id| (id, site)));
+        }
+        for attribute in registry.invalidators() {
+            if let Some(id) = locations.find(attribute.file(), attribute.line(), attribute.function()) {
+                found.writes.entry(id).or_default().add_attribute(attribute);
+            }
+        }
+        found.add_unlinked(source);
+        for (id, effects) in effects.iter().enumerate() {
+            for manual in &effects.invalidations {
+                found.writes.entry(id).or_default().add_manual(manual, &found.entities);
+            }
+        }
+        found
+    }
+
+    fn add_unlinked(&mut self, source: &Source) {
+        let linked: BTreeSet<_> = self.cached.keys().chain(self.writes.keys()).copied().collect();
+        let linked_paths: HashSet<_> = linked.iter().map(|&id| &source.functions[id].path).collect();
+        for (id, function) in source.functions.iter().enumerate().filter(|(id, _)| !linked.contains(id)) {
+            let mut names = ["invalidates", "cache_put", "cached"].into_iter();
+            let Some(name) = names.find(|name| source.has_attribute(function, name)) else { continue };
+            // A test can link only one of a function's variants for several `cfg`s.
+            if !linked_paths.contains(&function.path) {
+                self.unlinked.insert(id, name);
+            }
+            if name != "cached" {
+                self.writes.entry(id).or_default().trusted = Some("not linked");
+            }
+        }
+    }
+}
+
+impl Invalidations {
+    fn add_attribute(&mut self, attribute: &'static Invalidator) {
+        self.attributes.push(attribute);
+        for tag in tags_of_write(attribute) {
+            self.add_tag(tag);
+        }
+    }
+
+    fn add_manual(&mut self, manual: &Invalidation, entities: &[&EntityDescriptor]) {
+        match manual {
+            Invalidation::Tag(tag) => self.add_tag(Some(tag)),
+            Invalidation::Function(function) => drop(self.functions.insert(*function)),
+            Invalidation::Trusted(why) => self.trusted = Some(why),
+            Invalidation::Row(path) => {
+                self.add_tag(
+                    entity_of_type(path, entities)
+                        .map(|entity| format!("{}:{{}}", entity.entity()))
+                        .as_deref(),
+                );
+            }
+            Invalidation::Collection(path) => match entity_of_type(path, entities) {
+                Some(entity) => self.tags.extend(entity.collection().map(str::to_owned)),
+                None => self.add_tag(None),
+            },
+        }
+    }
+
+    fn add_tag(&mut self, tag: Option<&str>) {
+        match tag {
+            Some(tag) if !is_computed(tag) => self.tags.push(tag.to_owned()),
+            _ => self.trusted = Some("computed tag"),
+        }
+    }
+}
+
+/// Types may share a name, as SeaORM's `Model`s do. The modules before the name then decide.
+fn entity_of_type<'a>(path: &[String], entities: &[&'a EntityDescriptor]) -> Option<&'a EntityDescriptor> {
+    let (name, modules) = path.split_last()?;
+    entities.iter().copied().filter(|entity| entity.type_name() == name).max_by_key(|entity| {
+        entity.module().rsplit("::").zip(modules.iter().rev()).take_while(|(one, other)| one == other).count()
+    })
+}
+
+/// The line of each function, by its file and name.
+struct Locations<'a> {
+    functions: HashMap<(&'a Path, &'a str), BTreeMap<usize, FunctionId>>,
+    package: PathBuf,
+}
+
+impl<'a> Locations<'a> {
+    fn of(source: &'a Source) -> Self {
+        let mut functions = HashMap::<_, BTreeMap<_, _>>::new();
+        for (id, function) in
+            source.functions.iter().enumerate().filter(|(_, function)| !function.attributes.is_empty())
+        {
+            functions
+                .entry((&*source.files[function.file].path, &*function.name))
+                .or_default()
+                .insert(function.line, id);
+        }
+        Self { functions, package: package_directory() }
+    }
+
+    /// An attribute belongs to the next function with its name. The compiler gives its file relative to the
+    /// workspace, which is the package or a directory above it.
+    fn find(&self, file: &str, line: u32, name: &str) -> Option<FunctionId> {
+        self.package.ancestors().find_map(|root| {
+            let path = root.join(file).canonicalize().ok()?;
+            let by_line = self.functions.get(&(&*path, name.trim_start_matches("r#")))?;
+            by_line.range(line as usize..).next().map(|(_, id)| *id)
+        })
+    }
+}

@@ -1,0 +1,115 @@
+//! Who calls whom.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::attributes::Attributes;
+use crate::queries::effects::{Effects, Statement, Transaction};
+use crate::source::{FunctionId, Source};
+
+pub(crate) struct Graph {
+    pub(crate) callers: Vec<Vec<FunctionId>>,
+    /// Functions that may run without one of their known callers, such as handlers.
+    pub(crate) entry_points: BTreeSet<FunctionId>,
+    /// For each function, those whose invalidations count for it.
+    pub(super) invalidating: Vec<Vec<FunctionId>>,
+    /// The functions that change a table, by themselves or through callees.
+    pub(crate) writing: BTreeSet<FunctionId>,
+    /// The same for any statement.
+    pub(crate) querying: BTreeSet<FunctionId>,
+}
+
+/// The starting points, and everything that repeated steps lead to.
+pub(crate) fn reachable<Next: IntoIterator<Item = FunctionId>>(
+    starts: impl IntoIterator<Item = FunctionId>,
+    mut step: impl FnMut(FunctionId) -> Next,
+) -> BTreeSet<FunctionId> {
+    let mut found = BTreeSet::new();
+    let mut waiting: Vec<_> = starts.into_iter().collect();
+    while let Some(function) = waiting.pop() {
+        if found.insert(function) {
+            waiting.extend(step(function));
+        }
+    }
+    found
+}
+
+impl Graph {
+    pub(super) fn of(source: &Source, effects: &[Effects], attributes: &Attributes) -> Self {
+        let mut callers = vec![Vec::new(); effects.len()];
+        let mut entry_points = BTreeSet::new();
+        for (caller, own) in effects.iter().enumerate() {
+            for &callee in own.callees.iter().filter(|callee| **callee != caller) {
+                callers[callee].push(caller);
+            }
+            // A write runs the function that it passes. A router only stores it.
+            let is_annotated =
+                attributes.writes.get(&caller).is_some_and(|write| !write.attributes.is_empty());
+            if is_annotated || own.transaction == Transaction::Commits {
+                own.passed.iter().for_each(|&passed| callers[passed].push(caller));
+            } else {
+                entry_points.extend(&own.passed);
+            }
+        }
+        add_possible_callers(source, effects, &mut callers);
+        let with_callers = |is_wanted: fn(&Statement) -> bool| {
+            let own = (0..effects.len()).filter(|&id| effects[id].statements.iter().any(is_wanted));
+            reachable(own, |id| callers[id].clone())
+        };
+        let writing = with_callers(|statement| !statement.changes.is_empty());
+        let querying = with_callers(|_| true);
+        let mut graph = Self { callers, entry_points, invalidating: Vec::new(), writing, querying };
+        graph.add_uncalled();
+        graph.add_invalidating(source, effects, attributes);
+        graph
+    }
+
+    /// Adds the functions without a caller, and those in a cycle that nothing else calls.
+    fn add_uncalled(&mut self) {
+        let all = 0..self.callers.len();
+        let mut callees = vec![Vec::new(); all.len()];
+        for callee in all.clone() {
+            self.callers[callee].iter().for_each(|&caller| callees[caller].push(callee));
+        }
+        self.entry_points.extend(all.filter(|&id| self.callers[id].is_empty()));
+        let called = reachable(self.entry_points.clone(), |id| callees[id].clone());
+        for &function in self.writing.difference(&called) {
+            if reachable(self.callers[function].clone(), |id| self.callers[id].clone()).contains(&function) {
+                self.entry_points.insert(function);
+            }
+        }
+    }
+
+    /// A helper that only invalidates counts for its callers. Another write does not, because it may run
+    /// first, or in another branch. Nor does a flush or a listener that `main` starts.
+    fn add_invalidating(&mut self, source: &Source, effects: &[Effects], attributes: &Attributes) {
+        self.invalidating = vec![Vec::new(); effects.len()];
+        for &helper in attributes.writes.keys() {
+            let helped = reachable([helper], |id| {
+                let is_helper = !self.writing.contains(&id) && !attributes.cached.contains_key(&id);
+                let callers = self.callers[id].iter().copied().filter(move |_| is_helper);
+                callers.filter(|&caller| {
+                    source.functions[caller].name != "main" || !effects[caller].statements.is_empty()
+                })
+            });
+            for function in helped {
+                self.invalidating[function].push(helper);
+            }
+        }
+    }
+}
+
+/// A method that has no certain caller gets the calls that may mean it.
+fn add_possible_callers(source: &Source, effects: &[Effects], callers: &mut [Vec<FunctionId>]) {
+    let mut possible = BTreeMap::<_, Vec<_>>::new();
+    for (caller, own) in effects.iter().enumerate() {
+        for (name, arity) in &own.ambiguous {
+            possible.entry((name, Some(*arity))).or_default().push(caller);
+        }
+    }
+    for (id, function) in source.functions.iter().enumerate() {
+        if callers[id].is_empty() && !effects[id].statements.is_empty() {
+            let calls = possible.get(&(&function.name, function.arity_as_method()));
+            callers[id].extend(calls.into_iter().flatten().filter(|caller| **caller != id));
+        }
+    }
+}

@@ -1,0 +1,83 @@
+//! The queries of each cached function, including those of its helpers.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use hydracache_runtime::check_support::ReadLinks;
+use hydracache_runtime::{CallSite, EntityDescriptor};
+
+use super::attributes::Attributes;
+use super::graph::reachable;
+use crate::queries::effects::{Effects, Use};
+use crate::source::FunctionId;
+
+pub(crate) struct Read<'a> {
+    pub(crate) site: &'static CallSite,
+    pub(crate) links: ReadLinks,
+    /// The function and its helpers, up to other cached functions.
+    pub(crate) body: BTreeSet<FunctionId>,
+    pub(crate) uses: Vec<&'a Use>,
+    /// The cached functions whose invalidation also invalidates it, including itself.
+    pub(crate) follows: BTreeSet<FunctionId>,
+    /// The table whose rows it returns.
+    pub(crate) main_table: Option<&'a str>,
+}
+
+pub(super) fn of<'a>(effects: &'a [Effects], attributes: &Attributes) -> BTreeMap<FunctionId, Read<'a>> {
+    let mut reads: BTreeMap<_, _> =
+        attributes.cached.keys().map(|&id| (id, Read::of(id, effects, attributes))).collect();
+    for id in attributes.cached.keys() {
+        let follows = reachable([*id], |inner| reads[&inner].follows.clone());
+        reads.entry(*id).and_modify(|read| read.follows = follows);
+    }
+    reads
+}
+
+impl<'a> Read<'a> {
+    fn of(id: FunctionId, effects: &'a [Effects], attributes: &Attributes) -> Self {
+        let site = attributes.cached[&id];
+        let links = ReadLinks::of(site);
+        let is_cached = |function: &FunctionId| attributes.cached.contains_key(function);
+        let callees =
+            |function: FunctionId| effects[function].callees.union(&effects[function].passed).copied();
+
+        let mut follows: BTreeSet<_> = effects[id].shares_entries_of.into_iter().filter(is_cached).collect();
+        let mut untracked = Vec::new();
+        let mut body = reachable([id], |function| {
+            let mut helpers = Vec::new();
+            for callee in callees(function) {
+                if links.is_independent() || effects[function].untracked.contains(&callee) {
+                    untracked.push(callee);
+                } else if is_cached(&callee) {
+                    follows.insert(callee);
+                } else {
+                    helpers.push(callee);
+                }
+            }
+            helpers
+        });
+        // Nothing passes these invalidations on, so the queries behind such a call are the read's own.
+        body.extend(reachable(untracked, callees));
+
+        let in_order = [&id].into_iter().chain(body.iter().filter(|helper| **helper != id));
+        let statements = in_order.flat_map(|&function| &effects[function].statements);
+        let uses: Vec<_> = statements.flat_map(|statement| &statement.uses).collect();
+        let of_entity = uses.iter().find(|used| {
+            attributes.entities_of_table(&used.table).any(|entity| Some(entity.entity()) == links.entity())
+        });
+        let main_table = of_entity.or(uses.first()).map(|used| &*used.table);
+        Self { site, links, body, uses, follows, main_table }
+    }
+
+    pub(crate) fn has_computed_tag(&self) -> bool {
+        self.links.tags().contains(&None)
+    }
+}
+
+impl Attributes {
+    /// The entities that have this name as their `table`, their `collection` or their own name.
+    pub(crate) fn entities_of_table(&self, table: &str) -> impl Iterator<Item = &'static EntityDescriptor> {
+        self.entities.iter().copied().filter(move |entity| {
+            [entity.table(), entity.collection(), Some(entity.entity())].contains(&Some(table))
+        })
+    }
+}

@@ -1,0 +1,272 @@
+//! Walks one function's body, and collects its effects.
+
+use std::mem;
+
+use syn::visit::{self, Visit};
+use syn::{BinOp, Expr, ExprCall, ExprMethodCall, Pat, Stmt};
+
+use super::calls::{Callees, Usage};
+use super::index::Index;
+use super::scope::{Scope, Types};
+use super::strings::{Strings, is_builder};
+use super::text::{arguments, without_conversions};
+use super::transactions::{begins_db_cache_transaction, transaction_of_call};
+use crate::queries::effects::{Effects, Invalidation, Transaction};
+use crate::schema::Schema;
+use crate::source::{Function, FunctionId, FunctionKind, last_word, macro_contents, name_of, words};
+
+/// The macros and methods whose strings are for people, as in `.context("delete from users")`.
+const MESSAGES: [&str; 17] = [
+    "anyhow",
+    "bail",
+    "context",
+    "debug",
+    "ensure",
+    "eprintln",
+    "error",
+    "expect",
+    "eyre",
+    "info",
+    "info_span",
+    "panic",
+    "println",
+    "trace",
+    "warn",
+    "with_context",
+    "wrap_err",
+];
+
+pub(super) fn read(index: &Index, function: &Function, schema: &Schema) -> Effects {
+    if function.is_migration() {
+        return Effects::default();
+    }
+    let mut scope = Scope::new(index, function);
+    scope.declare_parameters();
+    let shared = index.source.cached_option(function, "entries");
+    let effects = Effects {
+        transaction: scope.transaction_of_signature(),
+        shares_entries_of: shared.and_then(|path| scope.functions_at(&words(&path), None).pop()),
+        ..Effects::default()
+    };
+    let mut body = Body { scope, effects, strings: Strings::default(), is_untracked: false };
+    body.visit_block(&function.body);
+    Effects { statements: body.strings.into_statements(&body.scope, schema), ..body.effects }
+}
+
+struct Body<'a> {
+    scope: Scope<'a>,
+    effects: Effects,
+    strings: Strings,
+    is_untracked: bool,
+}
+
+impl Body<'_> {
+    /// If the expression is a string, adds it and returns its index.
+    fn add_string(&mut self, expr: &Expr) -> Option<usize> {
+        let text = self.scope.text_of(expr)?;
+        self.visit_holes(expr);
+        Some(self.strings.add(expr, text))
+    }
+
+    /// Visits the parts of an expression that are not in its text.
+    fn visit_holes(&mut self, expr: &Expr) {
+        match without_conversions(expr) {
+            Expr::Closure(closure) if closure.inputs.is_empty() => self.visit_holes(&closure.body),
+            _ if self.scope.text_of(expr).is_none() => self.visit_expr(expr),
+            Expr::Macro(call) => arguments(&call.mac).iter().for_each(|part| self.visit_holes(part)),
+            Expr::Binary(sum) => {
+                self.visit_holes(&sum.left);
+                self.visit_holes(&sum.right);
+            }
+            _ => {}
+        }
+    }
+
+    fn append(&mut self, receiver: &Expr, piece: &Expr) {
+        self.strings.append(receiver, piece, self.scope.text_of(piece), &mut self.scope);
+        self.visit_holes(piece);
+    }
+
+    fn add_callees(&mut self, callees: &[FunctionId]) {
+        self.effects.callees.extend(callees);
+        if self.is_untracked {
+            self.effects.untracked.extend(callees);
+        }
+    }
+
+    fn add_handle_call(&mut self, functions: &[FunctionId], method: &str) {
+        if matches!(method, "invalidate" | "clear" | "put" | "expire" | "refresh") {
+            self.effects.invalidations.extend(functions.iter().copied().map(Invalidation::Function));
+        }
+        if matches!(method, "fetch" | "one" | "get_many" | "peek" | "find" | "refresh" | "uncached") {
+            self.add_callees(functions);
+        }
+        if method == "uncached" {
+            self.effects.untracked.extend(functions);
+        }
+    }
+
+    /// A constant, or a function that is used as a value.
+    fn visit_mention(&mut self, path: &syn::Path) {
+        for id in self.scope.functions_at(&words(path), None) {
+            if self.scope.index.function(id).kind == FunctionKind::Function {
+                self.effects.passed.insert(id);
+            } else {
+                self.add_callees(&[id]);
+            }
+        }
+    }
+
+    fn visit_call(&mut self, call: &ExprCall) {
+        let (Expr::Path(callee), None) = (&*call.func, self.scope.variable(&call.func)) else {
+            return visit::visit_expr_call(self, call);
+        };
+        let path = words(&callee.path);
+        let Some((name, parent)) = path.split_last() else { return };
+        self.add_callees(&self.scope.functions_at(&path, Some(call.args.len())));
+        self.add_handle_call(&self.scope.handles_at(parent), name);
+
+        let is_untracked = self.is_untracked || matches!(&**name, "untracked" | "untracked_sync");
+        let outside = mem::replace(&mut self.is_untracked, is_untracked);
+        call.args.iter().for_each(|argument| self.visit_expr(argument));
+        self.is_untracked = outside;
+    }
+
+    fn visit_method_call(&mut self, call: &ExprMethodCall, usage: Usage) {
+        self.visit_expr(&call.receiver);
+        let name = name_of(&call.method);
+        let handles = self.scope.handles_of(&call.receiver);
+        match self.scope.callees_of(call, usage) {
+            _ if !handles.is_empty() => self.add_handle_call(&handles, &name),
+            Callees::Known(callees) => self.add_callees(&callees),
+            Callees::Ambiguous => drop(self.effects.ambiguous.insert((name.clone(), call.args.len() + 1))),
+            Callees::Foreign => self.effects.invalidations.extend(self.scope.invalidations_of(call)),
+        }
+        if let Some(transaction) = transaction_of_call(call)
+            && !matches!(self.effects.transaction, Transaction::OfDbCache(_))
+        {
+            self.effects.transaction = transaction;
+        }
+        for argument in &call.args {
+            match &*name {
+                "push" | "push_str" | "push_unseparated" => self.append(&call.receiver, argument),
+                name if MESSAGES.contains(&name) => self.visit_holes(argument),
+                _ => self.visit_expr(argument),
+            }
+        }
+    }
+
+    fn visit_used(&mut self, expr: &Expr, usage: Usage) {
+        // A variable's string was added where it was declared.
+        let is_variable = self.scope.variable(without_conversions(expr)).is_some() && !is_builder(expr);
+        if !is_variable && self.add_string(expr).is_some() {
+            return;
+        }
+        match expr {
+            Expr::Path(path) if !is_variable => self.visit_mention(&path.path),
+            Expr::Call(call) => self.visit_call(call),
+            Expr::MethodCall(call) => self.visit_method_call(call, usage),
+            Expr::Await(future) => self.visit_used(&future.base, Usage::Awaited),
+            Expr::Try(result) => self.visit_used(&result.expr, Usage::Consumed),
+            Expr::Binary(sum) if matches!(sum.op, BinOp::AddAssign(_)) => self.append(&sum.left, &sum.right),
+            Expr::Reference(lent) if is_variable && lent.mutability.is_some() => {
+                self.append(expr, &lent.expr)
+            }
+            Expr::Let(binding) => self.visit_binding(&binding.pat, &binding.expr),
+            Expr::If(_) | Expr::While(_) => self.in_scope(|body| visit::visit_expr(body, expr)),
+            Expr::ForLoop(each) => self.in_scope(|body| {
+                body.visit_binding(&each.pat, &each.expr);
+                body.visit_block(&each.body);
+            }),
+            Expr::Closure(closure) => self.in_scope(|body| {
+                closure.inputs.iter().for_each(|input| body.scope.declare(input, &Types::new()));
+                body.visit_expr(&closure.body);
+            }),
+            _ => visit::visit_expr(self, expr),
+        }
+    }
+
+    fn visit_binding(&mut self, pattern: &Pat, value: &Expr) {
+        let mut builds = self.add_string(value);
+        if builds.is_none() {
+            self.visit_expr(value);
+        }
+        if matches!(value, Expr::MethodCall(call) if call.method == "separated") {
+            builds = self.strings.built_by(value, &self.scope);
+        }
+        let text = self.scope.text_of(value);
+        let tags = self.scope.tags_of(value);
+        self.scope.declare(pattern, &self.scope.types_of(value));
+
+        let untyped = if let Pat::Type(typed) = pattern { &typed.pat } else { pattern };
+        let (Pat::Ident(declared), Some(variable)) = (untyped, self.scope.variables.last_mut()) else {
+            return;
+        };
+        if declared.mutability.is_some() {
+            variable.builds = builds;
+        } else {
+            variable.text = text;
+            variable.tags = tags;
+        }
+        if begins_db_cache_transaction(value) {
+            self.effects.transaction = Transaction::OfDbCache(variable.name.clone());
+        }
+    }
+
+    fn in_scope(&mut self, visit: impl FnOnce(&mut Self)) {
+        let outside = self.scope.variables.len();
+        visit(self);
+        self.scope.variables.truncate(outside);
+    }
+}
+
+impl Visit<'_> for Body<'_> {
+    fn visit_attribute(&mut self, _: &syn::Attribute) {}
+
+    fn visit_expr(&mut self, expr: &Expr) {
+        self.visit_used(expr, Usage::Other);
+    }
+
+    fn visit_block(&mut self, block: &syn::Block) {
+        self.in_scope(|body| visit::visit_block(body, block));
+    }
+
+    fn visit_arm(&mut self, arm: &syn::Arm) {
+        self.in_scope(|body| {
+            body.scope.declare(&arm.pat, &Types::new());
+            visit::visit_arm(body, arm);
+        });
+    }
+
+    fn visit_stmt(&mut self, statement: &Stmt) {
+        match statement {
+            Stmt::Expr(expr, Some(_)) => self.visit_used(expr, Usage::Consumed),
+            Stmt::Local(syn::Local { pat, init: None, .. }) => self.scope.declare(pat, &Types::new()),
+            Stmt::Local(syn::Local { pat, init: Some(init), .. }) => {
+                if let Some((_, otherwise)) = &init.diverge {
+                    self.visit_expr(otherwise);
+                }
+                self.visit_binding(pat, &init.expr);
+            }
+            _ => visit::visit_stmt(self, statement),
+        }
+    }
+
+    fn visit_macro(&mut self, call: &syn::Macro) {
+        let name = last_word(&call.path);
+        self.add_callees(self.scope.index.macros(&name));
+        let is_write = matches!(&*name, "write" | "writeln");
+        if is_write
+            && let [target, format @ ..] = &arguments(call)[..]
+            && let Some(template) = format.first()
+        {
+            self.strings.append(target, template, self.scope.formatted(format), &mut self.scope);
+        }
+        for statement in macro_contents(call).0 {
+            match &statement {
+                Stmt::Expr(expr, _) if is_write || MESSAGES.contains(&&*name) => self.visit_holes(expr),
+                _ => self.visit_stmt(&statement),
+            }
+        }
+    }
+}

@@ -1,0 +1,167 @@
+//! Decides which of the program's functions a call means.
+
+use syn::{Expr, ExprMethodCall, Item};
+
+use super::scope::{Scope, Types, has_type};
+use crate::source::{Function, FunctionId, name_of, words};
+
+pub(super) enum Callees {
+    /// One method, or the implementations of one trait method.
+    Known(Vec<FunctionId>),
+    Ambiguous,
+    /// A method of another crate.
+    Foreign,
+}
+
+/// What happens to the result of a call. It tells `map.insert(..)` from `users.insert(..).await`.
+#[derive(Clone, Copy, Default)]
+pub(super) enum Usage {
+    Awaited,
+    /// With `?` or `;`, so it is not a future.
+    Consumed,
+    #[default]
+    Other,
+}
+
+impl Scope<'_> {
+    /// The functions or constants with this path. `arity` is `None` if the path is not called.
+    pub(super) fn functions_at(&self, path: &[String], arity: Option<usize>) -> Vec<FunctionId> {
+        let mut found = Vec::new();
+        for candidate in self.resolve(path) {
+            if let Some((name, parent)) = candidate.split_last() {
+                found.extend(self.members_of(parent, name, arity));
+            }
+        }
+        found.sort_unstable();
+        found.dedup();
+        found
+    }
+
+    fn members_of(&self, parent: &[String], name: &str, arity: Option<usize>) -> Vec<FunctionId> {
+        let Some(parent_name) = parent.last() else { return Vec::new() };
+        let members = self.index.members(parent_name, name).iter().copied();
+        let mut found: Vec<_> =
+            members.filter(|&id| self.is_member(self.index.function(id), parent)).collect();
+        if found.is_empty() {
+            // A trait has all methods of its supertraits. A type has only the default methods of its traits.
+            let is_trait = matches!(self.index.types.get(parent), Some((_, Item::Trait(_))));
+            let inherited =
+                self.index.traits_of(parent_name).flat_map(|inherited| self.index.members(inherited, name));
+            found.extend(inherited.filter(|&&id| is_trait || self.index.function(id).self_type.is_none()));
+        }
+        found.retain(|&id| arity.is_none() || self.index.function(id).arity() == arity);
+        found
+    }
+
+    /// Tells modules and types with the same name apart.
+    fn is_member(&self, function: &Function, parent: &[String]) -> bool {
+        let own = &function.path[..function.path.len() - 1];
+        if own == parent {
+            return true;
+        }
+        if function.owner.is_none() {
+            // A manifest may rename a crate.
+            return parent.len() > 1 && !self.index.is_in_source(parent) && own[1..] == parent[1..];
+        }
+        let is_of_trait = function.of_trait.as_ref() == parent.last();
+        match self.index.types.get(parent) {
+            Some((_, Item::Trait(_))) => true,
+            Some(_) => {
+                let types = Scope::new(self.index, function).own_types();
+                types.iter().any(|path| path == parent) || !self.has_own_type(&types)
+            }
+            // `From::from` does not mean each implementation of that foreign trait.
+            None => !is_of_trait || self.index.types.keys().any(|path| path.last() == parent.last()),
+        }
+    }
+
+    fn has_own_type(&self, types: &Types) -> bool {
+        types.iter().any(|path| !matches!(self.index.types.get(path), None | Some((_, Item::Type(_)))))
+    }
+
+    /// The methods of the first of the types that has one with this name.
+    pub(super) fn methods_of(&self, types: &Types, name: &str, arity: usize) -> Vec<FunctionId> {
+        for parent in types {
+            let mut found = self.members_of(parent, name, Some(arity));
+            found.retain(|&id| self.index.function(id).arity_as_method().is_some());
+            if !found.is_empty() {
+                return found;
+            }
+        }
+        Vec::new()
+    }
+
+    pub(super) fn callees_of(&self, call: &ExprMethodCall, usage: Usage) -> Callees {
+        let name = name_of(&call.method);
+        let arity = call.args.len() + 1;
+        if self.index.methods(&name, arity).is_empty() {
+            return Callees::Foreign;
+        }
+        let types = self.types_of(&call.receiver);
+        let by_type = self.methods_of(&types, &name, arity);
+        if !by_type.is_empty() {
+            return Callees::Known(by_type);
+        }
+        self.methods_by_name(call, &types, |method| match usage {
+            Usage::Awaited => {
+                method.is_async()
+                    || has_type(&Scope::new(self.index, method).returned_types(), |name| name.contains("Fut"))
+            }
+            Usage::Consumed => !method.is_async(),
+            Usage::Other => true,
+        })
+    }
+
+    /// For a receiver whose type is unknown, or may get the method through `Deref` or a blanket implementation.
+    pub(super) fn methods_by_name(
+        &self,
+        call: &ExprMethodCall,
+        types: &Types,
+        fits: impl Fn(&Function) -> bool,
+    ) -> Callees {
+        let is_foreign = !types.is_empty() && !self.has_own_type(types);
+        let mut found = Vec::new();
+        for &id in self.index.methods(&name_of(&call.method), call.args.len() + 1) {
+            let method = self.index.function(id);
+            if (is_foreign && !may_extend_any_type(method)) || !fits(method) {
+                continue;
+            }
+            if let Some(&first) = found.first()
+                && (method.of_trait.is_none() || method.of_trait != self.index.function(first).of_trait)
+            {
+                return Callees::Ambiguous;
+            }
+            found.push(id);
+        }
+        if found.is_empty() { Callees::Foreign } else { Callees::Known(found) }
+    }
+
+    /// The cached functions whose handle has this path, such as `get_user` or `Orders::find_cache`.
+    pub(super) fn handles_at(&self, path: &[String]) -> Vec<FunctionId> {
+        let mut found = Vec::new();
+        for candidate in self.resolve(path) {
+            let Some((name, parent)) = candidate.split_last() else { continue };
+            let is_there = |id: &&FunctionId| {
+                self.members_of(parent, &self.index.function(**id).name, None).contains(id)
+            };
+            found.extend(self.index.handles(name).iter().filter(is_there));
+        }
+        found
+    }
+
+    /// The cached methods whose handle the expression returns.
+    pub(super) fn handles_of(&self, expr: &Expr) -> Vec<FunctionId> {
+        let Expr::Call(call) = expr else { return Vec::new() };
+        let Expr::Path(callee) = &*call.func else { return Vec::new() };
+        let mut found = if call.args.is_empty() { self.handles_at(&words(&callee.path)) } else { Vec::new() };
+        found.retain(|&id| self.index.function(id).owner.is_some());
+        found
+    }
+}
+
+/// Whether it is a trait's default method, or is in a block such as `impl<T: Executor> Users for T`.
+fn may_extend_any_type(method: &Function) -> bool {
+    let Some(owner) = &method.owner else { return false };
+    method.self_type.is_none()
+        || method.outer_generics.type_params().any(|parameter| parameter.ident == owner)
+}

@@ -1,0 +1,36 @@
+//! Finds the SQL strings, calls and manual invalidations in each function's body.
+//!
+//! | file | job |
+//! |---|---|
+//! | `index.rs` | looks up functions and types |
+//! | `scope.rs` | the variables of one function, and the declared types of its expressions |
+//! | `calls.rs` | which functions a call means |
+//! | `text.rs` | the value of a string expression |
+//! | `strings.rs` | collects a body's strings, and joins the pieces of a builder |
+//! | `manual.rs` | what a manual invalidation covers |
+//! | `transactions.rs` | who commits |
+//! | `body.rs` | walks a body, and asks the others |
+
+mod body;
+mod calls;
+mod index;
+mod manual;
+mod scope;
+mod strings;
+mod text;
+mod transactions;
+
+use self::index::Index;
+use super::effects::Effects;
+use crate::schema::Schema;
+use crate::source::Source;
+
+pub(super) fn read(source: &Source, schema: &Schema) -> Vec<Effects> {
+    let index = Index::of(source);
+    let mut all: Vec<_> =
+        source.functions.iter().map(|function| body::read(&index, function, schema)).collect();
+    for constant in index.inlined.take() {
+        all[constant] = Effects::default();
+    }
+    all
+}

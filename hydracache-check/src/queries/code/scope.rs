@@ -1,0 +1,255 @@
+//! The variables of one function, and the declared types of its expressions.
+
+use syn::visit::{self, Visit};
+use syn::{Expr, FnArg, Item, Member, Pat, ReturnType, Type};
+
+use super::calls::Callees;
+use super::index::Index;
+use crate::queries::effects::Invalidation;
+use crate::source::{Function, FunctionId, ItemPath, ModuleId, last_word, name_of, words};
+
+/// Each type and trait that a type mentions: `Arc<dyn Store>` gives `Arc` and `Store`. Empty if it is unknown.
+pub(super) type Types = Vec<ItemPath>;
+
+#[derive(Default)]
+pub(super) struct Variable {
+    pub(super) name: String,
+    pub(super) types: Types,
+    /// Its value, if it is an immutable string.
+    pub(super) text: Option<String>,
+    /// Its value, if it is a tag or a list of tags.
+    pub(super) tags: Option<Vec<Invalidation>>,
+    /// The index of the string that a `push` on it continues.
+    pub(super) builds: Option<usize>,
+}
+
+pub(super) struct Scope<'a> {
+    pub(super) index: &'a Index<'a>,
+    pub(super) function: &'a Function,
+    /// A later variable shadows an earlier one.
+    pub(super) variables: Vec<Variable>,
+    /// How many constants are being evaluated around this one.
+    pub(super) depth: usize,
+}
+
+impl<'a> Scope<'a> {
+    pub(super) fn new(index: &'a Index<'a>, function: &'a Function) -> Self {
+        Self { index, function, variables: Vec::new(), depth: 0 }
+    }
+
+    pub(super) fn declare_parameters(&mut self) {
+        for parameter in self.function.signature.iter().flat_map(|signature| &signature.inputs) {
+            match parameter {
+                FnArg::Typed(typed) => {
+                    self.declare(&typed.pat, &self.types_in(self.function.module, &typed.ty))
+                }
+                FnArg::Receiver(_) => self.add_variable("self".to_owned(), self.own_types()),
+            }
+        }
+    }
+
+    pub(super) fn declare(&mut self, pattern: &Pat, types: &Types) {
+        match pattern {
+            Pat::Ident(variable) => self.add_variable(name_of(&variable.ident), types.clone()),
+            Pat::Type(typed) => self.declare(&typed.pat, &self.types_in(self.function.module, &typed.ty)),
+            Pat::Reference(inner) => self.declare(&inner.pat, types),
+            Pat::Guard(inner) => self.declare(&inner.pat, types),
+            Pat::Tuple(syn::PatTuple { elems, .. })
+            | Pat::TupleStruct(syn::PatTupleStruct { elems, .. })
+            | Pat::Slice(syn::PatSlice { elems, .. }) => {
+                elems.iter().for_each(|part| self.declare(part, types))
+            }
+            Pat::Struct(parts) => {
+                let outer = self.resolve(&words(&parts.path));
+                for field in &parts.fields {
+                    self.declare(&field.pat, &self.types_of_field(&outer, &field.member));
+                }
+            }
+            _ => {}
+        }
+    }
+
+    fn add_variable(&mut self, name: String, types: Types) {
+        self.variables.push(Variable { name, types, ..Variable::default() });
+    }
+
+    /// The index of the variable that the expression consists of.
+    pub(super) fn position(&self, expr: &Expr) -> Option<usize> {
+        let Expr::Path(path) = expr else { return None };
+        let name = name_of(path.path.get_ident()?);
+        self.variables.iter().rposition(|variable| variable.name == name)
+    }
+
+    pub(super) fn variable(&self, expr: &Expr) -> Option<&Variable> {
+        Some(&self.variables[self.position(expr)?])
+    }
+
+    /// What a path may mean here. `Self` gives its type, and a type parameter its bounds.
+    pub(super) fn resolve(&self, path: &[String]) -> Vec<ItemPath> {
+        let parents = match path.first() {
+            Some(first) if first == "Self" => self.own_types(),
+            Some(first) => self.bounds_of(first),
+            None => Vec::new(),
+        };
+        if parents.is_empty() {
+            return self.index.source.resolve(self.function.module, path);
+        }
+        parents.iter().map(|parent| [parent, &path[1..]].concat()).collect()
+    }
+
+    pub(super) fn own_types(&self) -> Types {
+        let path = match &self.function.self_type {
+            Some(Type::Path(own)) => words(&own.path),
+            _ => self.function.owner.iter().cloned().collect(),
+        };
+        let mut types = self.index.source.resolve(self.function.module, &path);
+        types.extend(path.iter().flat_map(|name| self.bounds_of(name)));
+        types
+    }
+
+    fn bounds_of(&self, parameter: &str) -> Types {
+        let mut paths = Paths::default();
+        let own = self.function.signature.iter().map(|signature| &signature.generics);
+        for generics in own.chain([&self.function.outer_generics]) {
+            for declared in generics.type_params().filter(|declared| declared.ident == parameter) {
+                paths.visit_type_param(declared);
+            }
+            for predicate in generics.where_clause.iter().flat_map(|clause| &clause.predicates) {
+                if let syn::WherePredicate::Type(bounded) = predicate
+                    && matches!(&bounded.bounded_ty, Type::Path(named) if named.path.is_ident(parameter))
+                {
+                    paths.visit_predicate_type(bounded);
+                }
+            }
+        }
+        paths.0.iter().flat_map(|path| self.index.source.resolve(self.function.module, path)).collect()
+    }
+
+    pub(super) fn types_in(&self, module: ModuleId, written: &Type) -> Types {
+        let mut types = Types::new();
+        self.add_types(module, written, &mut types);
+        types
+    }
+
+    fn add_types(&self, module: ModuleId, written: &Type, types: &mut Types) {
+        let mut paths = Paths::default();
+        paths.visit_type(written);
+        for path in paths.0 {
+            let mut found = if path[0] == "Self" { self.own_types() } else { self.bounds_of(&path[0]) };
+            found.extend(self.index.source.resolve(module, &path));
+            for path in found {
+                if types.contains(&path) {
+                    continue;
+                }
+                let declaration = self.index.types.get(&path);
+                types.push(path);
+                if let Some((module, Item::Type(alias))) = declaration {
+                    self.add_types(*module, &alias.ty, types);
+                }
+            }
+        }
+    }
+
+    pub(super) fn types_of(&self, expr: &Expr) -> Types {
+        match expr {
+            Expr::Await(syn::ExprAwait { base: inner, .. })
+            | Expr::Try(syn::ExprTry { expr: inner, .. })
+            | Expr::Paren(syn::ExprParen { expr: inner, .. })
+            | Expr::Group(syn::ExprGroup { expr: inner, .. })
+            | Expr::Unary(syn::ExprUnary { expr: inner, .. })
+            | Expr::Index(syn::ExprIndex { expr: inner, .. })
+            | Expr::Reference(syn::ExprReference { expr: inner, .. }) => self.types_of(inner),
+            Expr::Field(field) => self.types_of_field(&self.types_of(&field.base), &field.member),
+            Expr::Struct(literal) => self.resolve(&words(&literal.path)),
+            Expr::Macro(call) if self.index.macros(&last_word(&call.mac.path)).is_empty() => {
+                vec![words(&call.mac.path)]
+            }
+            Expr::Path(path) => match self.variable(expr) {
+                Some(variable) => variable.types.clone(),
+                None if self.functions_at(&words(&path.path), None).is_empty() => {
+                    self.resolve(&words(&path.path))
+                }
+                None => Types::new(),
+            },
+            Expr::Call(call) => self.types_of_call(call),
+            Expr::MethodCall(call) => self.types_of_method_call(call),
+            _ => Types::new(),
+        }
+    }
+
+    fn types_of_call(&self, call: &syn::ExprCall) -> Types {
+        let (Expr::Path(callee), None) = (&*call.func, self.variable(&call.func)) else {
+            return Types::new();
+        };
+        let path = words(&callee.path);
+        if let Some(&function) = self.functions_at(&path, Some(call.args.len())).first() {
+            return self.returned_by(function);
+        }
+        // The path is a tuple struct, a constructor such as `Store::default`, or a wrapper such as `Arc::new`.
+        let mut types = self.resolve(&path);
+        types.extend(self.resolve(&path[..path.len() - 1]));
+        types.extend(call.args.first().map(|argument| self.types_of(argument)).unwrap_or_default());
+        types
+    }
+
+    fn types_of_method_call(&self, call: &syn::ExprMethodCall) -> Types {
+        let mut types = self.types_of(&call.receiver);
+        if let Some(&method) = self.methods_of(&types, &name_of(&call.method), call.args.len() + 1).first() {
+            return self.returned_by(method);
+        }
+        if let Callees::Ambiguous | Callees::Known(_) = self.methods_by_name(call, &types, |_| true) {
+            return Types::new();
+        }
+        // Another crate's method keeps the type, as `clone` and `lock` do, or names it, as `data::<Store>` does.
+        for argument in call.turbofish.iter().flat_map(|list| &list.args) {
+            if let syn::GenericArgument::Type(named) = argument {
+                self.add_types(self.function.module, named, &mut types);
+            }
+        }
+        types
+    }
+
+    fn returned_by(&self, function: FunctionId) -> Types {
+        Scope::new(self.index, self.index.function(function)).returned_types()
+    }
+
+    pub(super) fn returned_types(&self) -> Types {
+        match self.function.signature.as_ref().map(|signature| &signature.output) {
+            Some(ReturnType::Type(_, returned)) => self.types_in(self.function.module, returned),
+            _ => Types::new(),
+        }
+    }
+
+    fn types_of_field(&self, outer: &Types, member: &Member) -> Types {
+        for path in outer {
+            let Some((module, Item::Struct(declared))) = self.index.types.get(path) else { continue };
+            let mut fields = declared.fields.iter().zip(declared.fields.members());
+            let Some((field, _)) = fields.find(|(_, own)| own == member) else { continue };
+            let mut types = self.types_in(*module, &field.ty);
+            // The field's type may be one of the struct's type arguments.
+            if declared
+                .generics
+                .type_params()
+                .any(|parameter| has_type(&types, |name| parameter.ident == name))
+            {
+                types.extend(outer.iter().filter(|other| *other != path).cloned());
+            }
+            return types;
+        }
+        Types::new()
+    }
+}
+
+pub(super) fn has_type(types: &Types, fits: impl Fn(&str) -> bool) -> bool {
+    types.iter().filter_map(|path| path.last()).any(|name| fits(name))
+}
+
+#[derive(Default)]
+struct Paths(Vec<Vec<String>>);
+
+impl Visit<'_> for Paths {
+    fn visit_path(&mut self, path: &syn::Path) {
+        self.0.push(words(path));
+        visit::visit_path(self, path);
+    }
+}

@@ -1,0 +1,127 @@
+//! What a function does to the database and the cache. Tables and columns are in lower case, without a schema.
+
+use std::collections::BTreeSet;
+
+use crate::source::{FunctionId, ItemPath};
+
+pub(crate) type Names = BTreeSet<String>;
+
+/// Stands for every column.
+pub(crate) const ALL: &str = "*";
+
+pub(crate) fn all_columns() -> Names {
+    Names::from([ALL.to_owned()])
+}
+
+/// Whether two sets of columns may have one in common.
+pub(crate) fn overlap(one: &Names, other: &Names) -> bool {
+    let has_all = one.contains(ALL) || other.contains(ALL);
+    !one.is_empty() && !other.is_empty() && (has_all || !one.is_disjoint(other))
+}
+
+/// One mention of a table in a query.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Use {
+    pub(crate) table: String,
+    pub(crate) columns: Names,
+    /// The columns in its `WHERE`.
+    pub(crate) filters: Names,
+    /// The columns that must equal a parameter.
+    pub(crate) selectors: Names,
+    /// The query finds the row by its primary key, so a new row does not concern it.
+    pub(crate) by_key: bool,
+    /// The outermost `WHERE` filters on this table, so its rows decide which rows the result has.
+    pub(crate) chooses_rows: bool,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Kind {
+    Insert,
+    Update(Names),
+    Delete,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Change {
+    pub(crate) table: String,
+    pub(crate) kind: Kind,
+    /// The table whose change cascades to this one.
+    pub(crate) cascade_of: Option<String>,
+}
+
+impl Change {
+    pub(crate) fn new(table: &str, kind: Kind) -> Self {
+        Self { table: table.to_owned(), kind, cascade_of: None }
+    }
+}
+
+/// Something that the check has not understood.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Doubt {
+    /// Fails the test if a cached function reads one of the tables, or if there are none.
+    Write { what: String, tables: Names },
+    /// Is listed if a cached function runs it.
+    Read { what: String },
+    /// Is always listed.
+    Listed { what: String },
+}
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Statement {
+    pub(crate) line: usize,
+    /// The main table comes first.
+    pub(crate) uses: Vec<Use>,
+    pub(crate) changes: Vec<Change>,
+    pub(crate) doubts: Vec<Doubt>,
+}
+
+impl Statement {
+    pub(crate) fn is_empty(&self) -> bool {
+        self.uses.is_empty() && self.changes.is_empty() && self.doubts.is_empty()
+    }
+}
+
+/// An invalidation in a function's body.
+#[derive(Clone, Debug)]
+pub(crate) enum Invalidation {
+    /// A template, such as `user:{}`.
+    Tag(String),
+    /// The tag of one row of the entity with this type.
+    Row(ItemPath),
+    /// The collection of the entity with this type.
+    Collection(ItemPath),
+    /// A method of this function's handle.
+    Function(FunctionId),
+    /// It may invalidate anything, for this reason.
+    Trusted(&'static str),
+}
+
+/// A function's part in a database transaction.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Transaction {
+    #[default]
+    None,
+    /// It takes a connection, which may be in its caller's transaction.
+    Possible,
+    /// It takes a transaction or returns a query, so the write is not complete when it returns.
+    Unfinished,
+    Commits,
+    /// It has a `DbCache` transaction in this variable, which invalidates at the commit.
+    OfDbCache(String),
+}
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Effects {
+    pub(crate) statements: Vec<Statement>,
+    pub(crate) callees: BTreeSet<FunctionId>,
+    /// Functions that it passes as values, as to a router.
+    pub(crate) passed: BTreeSet<FunctionId>,
+    /// Callees that it calls through `uncached` or inside `untracked`.
+    pub(crate) untracked: BTreeSet<FunctionId>,
+    /// The name and number of arguments of each method call that several types could answer.
+    pub(crate) ambiguous: BTreeSet<(String, usize)>,
+    /// The function in its `entries` option.
+    pub(crate) shares_entries_of: Option<FunctionId>,
+    pub(crate) invalidations: Vec<Invalidation>,
+    pub(crate) transaction: Transaction,
+}

@@ -1,0 +1,33 @@
+//! Step 3: what each function reads, changes, calls and invalidates.
+//!
+//! | directory or file | job |
+//! |---|---|
+//! | `effects.rs` | the result of this step |
+//! | `code/` | finds the strings, calls and manual invalidations in a body |
+//! | `sql/` | turns a string into uses and changes |
+//! | `views.rs`, `cascades.rs` | add what the schema implies |
+
+mod cascades;
+mod code;
+pub(crate) mod effects;
+mod sql;
+mod views;
+
+use self::cascades::Cascades;
+use self::effects::Effects;
+use self::views::Views;
+use crate::schema::Schema;
+use crate::source::Source;
+
+/// The effects of each function, in the order of [`Source::functions`].
+pub(crate) fn read(source: &Source, schema: &mut Schema) -> Vec<Effects> {
+    let mut effects = code::read(source, schema);
+
+    let views = Views::of(schema);
+    let cascades = Cascades::of(schema);
+    for statement in effects.iter_mut().flat_map(|effects| &mut effects.statements) {
+        views.add_tables(statement);
+        cascades.add_to(&mut statement.changes);
+    }
+    effects
+}

@@ -1,0 +1,103 @@
+//! The columns in a condition, and what they must equal.
+
+use std::ops::ControlFlow;
+
+use sqlparser::ast::{
+    BinaryOperator, Expr, InTarget, JoinConstraint, JoinOperator, Value, visit_expressions,
+};
+
+use super::{lower, unqualified};
+
+#[derive(Clone)]
+pub(super) struct Column {
+    /// The table or alias before the dot.
+    pub(super) qualifier: Option<String>,
+    pub(super) name: String,
+}
+
+#[derive(Clone)]
+pub(super) enum Operand {
+    Parameter,
+    Column(Column),
+    Other,
+}
+
+pub(super) type Equality = (Column, Operand);
+
+pub(super) fn column(expr: &Expr) -> Option<Column> {
+    match expr {
+        Expr::Identifier(name) => Some(Column { qualifier: None, name: lower(name) }),
+        Expr::CompoundIdentifier(parts) => {
+            let [qualifier, name] = parts.last_chunk()?;
+            Some(Column { qualifier: Some(lower(qualifier)), name: lower(name) })
+        }
+        _ => None,
+    }
+}
+
+pub(super) fn columns_in(condition: &Expr) -> Vec<Column> {
+    let mut columns = Vec::new();
+    let _ = visit_expressions(condition, |expr| {
+        columns.extend(column(expr));
+        ControlFlow::<()>::Continue(())
+    });
+    columns
+}
+
+/// The equalities that hold for each row that passes the condition.
+pub(super) fn equalities(condition: &Expr) -> Vec<Equality> {
+    let equate = |left, right| Vec::from_iter(column(left).map(|column| (column, right)));
+    match condition {
+        Expr::Nested(inner) => equalities(inner),
+        Expr::BinaryOp { left, op: BinaryOperator::And, right } => {
+            let mut all = equalities(left);
+            all.extend(equalities(right));
+            all
+        }
+        Expr::BinaryOp { left, op: BinaryOperator::Eq, right } => {
+            [equate(left, operand(right)), equate(right, operand(left))].concat()
+        }
+        Expr::AnyOp { left, compare_op: BinaryOperator::Eq, right, .. } => equate(left, operand(right)),
+        Expr::In { expr, target: InTarget::List(list), negated: false, .. } if list.len() == 1 => {
+            equate(expr, operand(&list[0]))
+        }
+        Expr::In { expr, negated: false, .. } => equate(expr, Operand::Other),
+        _ => Vec::new(),
+    }
+}
+
+fn operand(expr: &Expr) -> Operand {
+    match expr {
+        Expr::Nested(inner) | Expr::Cast { expr: inner, .. } => operand(inner),
+        Expr::Value(value) if matches!(value.value, Value::Placeholder(_)) => Operand::Parameter,
+        _ => column(expr).map_or(Operand::Other, Operand::Column),
+    }
+}
+
+/// Which tables the condition of a join restricts.
+pub(super) enum Restricts {
+    Both,
+    Joined,
+    Neither,
+}
+
+pub(super) fn constraint_of(join: &JoinOperator) -> Option<(&JoinConstraint, Restricts)> {
+    use JoinOperator::{CrossJoin, FullOuter, Inner, Join, Left, LeftOuter, Right, RightOuter, StraightJoin};
+    match join {
+        Join(on) | Inner(on) | CrossJoin(on) | StraightJoin(on) => Some((on, Restricts::Both)),
+        Left(on) | LeftOuter(on) => Some((on, Restricts::Joined)),
+        Right(on) | RightOuter(on) | FullOuter(on) => Some((on, Restricts::Neither)),
+        _ => None,
+    }
+}
+
+pub(super) fn equalities_of_join(constraint: &JoinConstraint) -> Vec<Equality> {
+    match constraint {
+        JoinConstraint::On(condition) => equalities(condition),
+        JoinConstraint::Using(names) | JoinConstraint::UsingAlias(names, _) => {
+            let columns = names.iter().map(|name| Column { qualifier: None, name: unqualified(name) });
+            columns.map(|column| (column.clone(), Operand::Column(column))).collect()
+        }
+        _ => Vec::new(),
+    }
+}

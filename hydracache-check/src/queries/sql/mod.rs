@@ -1,0 +1,150 @@
+//! Turns a string into uses and changes, if it is SQL.
+//!
+//! `reads.rs` and `writes.rs` take a statement that `sqlparser` has parsed. `fragment.rs` takes all others.
+
+mod conditions;
+mod fragment;
+mod reads;
+mod writes;
+
+use sqlparser::ast::{self, Ident, ObjectName};
+use sqlparser::dialect::{Dialect, MySqlDialect, PostgreSqlDialect, SQLiteDialect};
+use sqlparser::parser::Parser;
+
+use super::effects::{Doubt, Statement};
+use crate::schema::Schema;
+use crate::tokens::{self, HOLE, after};
+
+/// The parser recurses for each parenthesis, and its visitor for each operator.
+const MAX_DEPTH: usize = 32;
+const MAX_TOKENS: usize = 10_000;
+
+/// A string in a function.
+#[derive(Clone)]
+pub(super) struct Text {
+    pub(super) line: usize,
+    pub(super) value: String,
+    /// What the program may append, as with a `QueryBuilder`. `None` if the string is complete.
+    pub(super) appended: Option<String>,
+}
+
+#[derive(Default)]
+pub(super) struct Reading {
+    pub(super) statement: Statement,
+    pub(super) outputs: Vec<Output>,
+}
+
+/// A column that a query returns unchanged.
+pub(super) struct Output {
+    pub(super) name: String,
+    /// An index into the statement's uses.
+    pub(super) of_use: usize,
+    pub(super) column: String,
+}
+
+pub(super) fn read(text: &Text, schema: &Schema) -> Vec<Statement> {
+    let whole = format!("{} {}", text.value, text.appended.as_deref().unwrap_or_default());
+    let mut found = Vec::new();
+    for tokens in tokens::statements(&whole) {
+        let words = tokens.words();
+        let is_fragment = text.appended.is_some() || words.contains(&HOLE);
+        let statement = match words[..] {
+            ["create" | "alter" | "drop" | "grant" | "revoke" | "explain", ..] | [_] => continue,
+            _ if is_fragment => {
+                let certain = tokens::statements(text.value.get(tokens.range.start..).unwrap_or_default());
+                fragment::read(&words, certain.first().map_or(0, |start| start.words().len()), schema)
+            }
+            _ if begins_statement(&words) => {
+                read_whole(&whole[tokens.range.clone()], &words, schema).statement
+            }
+            _ if fragment::begins_clause(&words) => fragment::read(&words, 0, schema),
+            _ => continue,
+        };
+        if !statement.is_empty() {
+            found.push(Statement { line: text.line, ..statement });
+        }
+    }
+    found
+}
+
+/// Reads the query of a `CREATE VIEW` statement.
+pub(super) fn read_view(text: &str, schema: &Schema) -> Reading {
+    let tokens = tokens::statements(text).pop().unwrap_or_default();
+    let words = tokens.words();
+    read_whole(text, after(&words, &["as"]).unwrap_or(&words), schema)
+}
+
+fn begins_statement(words: &[&str]) -> bool {
+    matches!(
+        words,
+        ["select" | "with" | "insert" | "replace" | "update" | "delete" | "truncate" | "merge", ..]
+            | ["(", "select", ..]
+    )
+}
+
+fn read_whole(text: &str, words: &[&str], schema: &Schema) -> Reading {
+    let reason = match parse(text, words) {
+        Ok(parsed) => return reads::read(&parsed, schema),
+        Err(reason) => reason,
+    };
+    let mut statement = fragment::read(words, 0, schema);
+    let what = format!("{reason}, so all columns of its tables count");
+    if !statement.changes.is_empty() {
+        statement.doubts.push(Doubt::Listed { what });
+    } else if !statement.uses.is_empty() {
+        statement.doubts.push(Doubt::Read { what });
+    }
+    Reading { statement, outputs: Vec::new() }
+}
+
+fn parse(text: &str, words: &[&str]) -> Result<ast::Statement, String> {
+    if words.len() > MAX_TOKENS {
+        return Err(format!("the SQL has more than {MAX_TOKENS} tokens"));
+    }
+    if depth(words) > MAX_DEPTH {
+        return Err(format!("the SQL is nested more than {MAX_DEPTH} levels deep"));
+    }
+    let mut dialects: [&dyn Dialect; 3] = [&PostgreSqlDialect {}, &SQLiteDialect {}, &MySqlDialect {}];
+    if text.contains('?') && !text.contains('$') {
+        dialects.swap(0, 1);
+    }
+    for dialect in dialects {
+        let parser = Parser::new(dialect).with_recursion_limit(4 * MAX_DEPTH).try_with_sql(text);
+        if let Ok(mut statements) = parser.and_then(|mut parser| parser.parse_statements())
+            && let Some(statement) = statements.pop()
+        {
+            return Ok(statement);
+        }
+    }
+    Err("the SQL does not parse".to_owned())
+}
+
+fn depth(words: &[&str]) -> usize {
+    let mut open = 0_usize;
+    let mut deepest = 0;
+    for word in words {
+        match *word {
+            "(" | "case" => open += 1,
+            ")" | "end" => open = open.saturating_sub(1),
+            _ => {}
+        }
+        deepest = deepest.max(open);
+    }
+    deepest
+}
+
+fn lower(name: &Ident) -> String {
+    name.value.to_lowercase()
+}
+
+fn unqualified(name: &ObjectName) -> String {
+    name.0.last().and_then(|part| part.as_ident()).map(lower).unwrap_or_default()
+}
+
+/// The table, and the name by which the statement refers to it.
+fn table_and_alias(factor: &ast::TableFactor) -> Option<(String, String)> {
+    let ast::TableFactor::Table { name, alias, .. } = factor else { return None };
+    let table = unqualified(name);
+    let alias = alias.as_ref().map_or_else(|| table.clone(), |alias| lower(&alias.name));
+    Some((table, alias))
+}

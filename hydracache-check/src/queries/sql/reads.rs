@@ -1,0 +1,240 @@
+//! The tables and columns that a parsed statement uses.
+
+use std::ops::ControlFlow::{self, Continue};
+
+use sqlparser::ast::{
+    self, Expr, FunctionArg, FunctionArgExpr, FunctionArguments, JoinConstraint, Query, Select, SelectItem,
+    SelectItemQualifiedWildcardKind, TableFactor, TableWithJoins, Visit, Visitor,
+};
+
+use super::conditions::{self, Column, Equality, Operand, Restricts};
+use super::{Output, Reading, lower, table_and_alias, unqualified, writes};
+use crate::queries::effects::{ALL, Use, all_columns};
+use crate::schema::Schema;
+
+pub(super) fn read(statement: &ast::Statement, schema: &Schema) -> Reading {
+    let mut walk = Walk { schema, reading: Reading::default(), scopes: Vec::new() };
+    let _ = statement.visit(&mut walk);
+    walk.reading
+}
+
+struct Walk<'a> {
+    schema: &'a Schema,
+    reading: Reading,
+    /// One for each query around the current node.
+    scopes: Vec<Scope>,
+}
+
+#[derive(Default)]
+struct Scope {
+    /// The names that `WITH` defines.
+    subqueries: Vec<String>,
+    /// The alias of each table, and the index of its use.
+    tables: Vec<(String, usize)>,
+}
+
+/// An equality, and the only use that it restricts if it comes from an outer join.
+type Restriction = (Equality, Option<usize>);
+
+impl Walk<'_> {
+    fn used(&mut self, at: usize) -> &mut Use {
+        &mut self.reading.statement.uses[at]
+    }
+
+    /// The uses that a column may belong to. If the schema does not tell, that is each table in scope.
+    fn owners(&self, column: &Column) -> Vec<usize> {
+        let uses = &self.reading.statement.uses;
+        let mut possible = Vec::new();
+        for scope in self.scopes.iter().rev() {
+            let mut certain = Vec::new();
+            for (alias, at) in &scope.tables {
+                match &column.qualifier {
+                    Some(qualifier) if qualifier == alias => certain.push(*at),
+                    Some(_) => {}
+                    None if column.name == ALL || self.schema.has_column(&uses[*at].table, &column.name) => {
+                        certain.push(*at);
+                    }
+                    None => possible.push(*at),
+                }
+            }
+            if !certain.is_empty() || (column.name == ALL && column.qualifier.is_none()) {
+                possible.retain(|at| !self.schema.tables.contains_key(&uses[*at].table));
+                return [certain, possible].concat();
+            }
+        }
+        possible
+    }
+
+    /// The owners in the current query. A subquery's condition does not restrict the tables around it.
+    fn local_owners(&self, column: &Column) -> Vec<usize> {
+        let local = self.scopes.last().map_or(&[][..], |scope| &scope.tables);
+        self.owners(column).into_iter().filter(|owner| local.iter().any(|(_, at)| at == owner)).collect()
+    }
+
+    fn add_column(&mut self, column: &Column) {
+        for at in self.owners(column) {
+            self.used(at).columns.insert(column.name.clone());
+        }
+    }
+
+    fn add_tables(&mut self, from: &TableWithJoins, restrictions: &mut Vec<Restriction>) {
+        self.add_table(&from.relation, restrictions);
+        for join in &from.joins {
+            let joined = self.add_table(&join.relation, restrictions);
+            let Some((constraint, restricts)) = conditions::constraint_of(&join.join_operator) else {
+                continue;
+            };
+            if matches!(constraint, JoinConstraint::Natural) {
+                self.add_column(&star(None));
+            }
+            for equality in conditions::equalities_of_join(constraint) {
+                self.add_column(&equality.0);
+                match restricts {
+                    Restricts::Both => restrictions.push((equality, None)),
+                    Restricts::Joined if joined.is_some() => restrictions.push((equality, joined)),
+                    Restricts::Joined | Restricts::Neither => {}
+                }
+            }
+        }
+    }
+
+    fn add_table(&mut self, factor: &TableFactor, restrictions: &mut Vec<Restriction>) -> Option<usize> {
+        if let TableFactor::NestedJoin { table_with_joins, .. } = factor {
+            self.add_tables(table_with_joins, restrictions);
+        }
+        let (table, alias) = table_and_alias(factor)?;
+        let is_function = matches!(factor, TableFactor::Table { args: Some(_), .. });
+        let is_subquery = self.scopes.iter().any(|scope| scope.subqueries.contains(&table));
+        if (is_function || is_subquery) && !self.schema.knows(&table) {
+            return None;
+        }
+        let at = self.reading.statement.uses.len();
+        self.reading.statement.uses.push(Use { table, ..Use::default() });
+        self.scopes.last_mut()?.tables.push((alias, at));
+        Some(at)
+    }
+
+    fn restrict(&mut self, ((column, operand), only): &Restriction) {
+        let uses = &self.reading.statement.uses;
+        let is_selector = match operand {
+            Operand::Parameter => true,
+            Operand::Column(other) => {
+                self.owners(other).iter().any(|at| uses[*at].selectors.contains(&other.name))
+            }
+            Operand::Other => false,
+        };
+        let schema = self.schema;
+        for at in self.local_owners(column).into_iter().filter(|at| only.is_none_or(|only| only == *at)) {
+            let used = self.used(at);
+            used.by_key |= schema.key_of(&used.table) == Some(&column.name);
+            if is_selector {
+                used.selectors.insert(column.name.clone());
+                used.filters.insert(column.name.clone());
+            }
+        }
+    }
+
+    fn add_filters(&mut self, condition: &Expr) {
+        let is_outermost = self.scopes.len() == 1;
+        for column in conditions::columns_in(condition) {
+            for at in self.local_owners(&column) {
+                self.used(at).filters.insert(column.name.clone());
+                self.used(at).chooses_rows |= is_outermost;
+            }
+        }
+    }
+
+    fn add_output(&mut self, item: &SelectItem) {
+        let (column, alias) = match item {
+            SelectItem::UnnamedExpr(expr) => (conditions::column(expr), None),
+            SelectItem::ExprWithAlias { expr, alias } => (conditions::column(expr), Some(lower(alias))),
+            SelectItem::QualifiedWildcard(SelectItemQualifiedWildcardKind::ObjectName(table), _) => {
+                (Some(star(Some(unqualified(table)))), None)
+            }
+            _ => (Some(star(None)), None),
+        };
+        let Some(column) = column else { return };
+        for of_use in self.owners(&column) {
+            self.used(of_use).columns.insert(column.name.clone());
+            if self.scopes.len() == 1 {
+                let name = alias.clone().unwrap_or_else(|| column.name.clone());
+                self.reading.outputs.push(Output { name, of_use, column: column.name.clone() });
+            }
+        }
+    }
+}
+
+fn star(qualifier: Option<String>) -> Column {
+    Column { qualifier, name: ALL.to_owned() }
+}
+
+impl Visitor for Walk<'_> {
+    type Break = ();
+
+    fn pre_visit_statement(&mut self, statement: &ast::Statement) -> ControlFlow<()> {
+        let changes = writes::changes(statement, self.schema);
+        if writes::returns_rows(statement)
+            && let Some(change) = changes.first()
+        {
+            let returned =
+                Use { table: change.table.clone(), columns: all_columns(), by_key: true, ..Use::default() };
+            self.reading.statement.uses.push(returned);
+        }
+        self.reading.statement.changes.extend(changes);
+        Continue(())
+    }
+
+    fn pre_visit_query(&mut self, query: &Query) -> ControlFlow<()> {
+        let subqueries =
+            query.with.iter().flat_map(|with| &with.cte_tables).map(|cte| lower(&cte.alias.name));
+        self.scopes.push(Scope { subqueries: subqueries.collect(), tables: Vec::new() });
+        Continue(())
+    }
+
+    fn post_visit_query(&mut self, _: &Query) -> ControlFlow<()> {
+        self.scopes.pop();
+        Continue(())
+    }
+
+    fn pre_visit_select(&mut self, select: &Select) -> ControlFlow<()> {
+        // Each side of a `UNION` has its own tables. They stay after the `SELECT`, for its `ORDER BY`.
+        if let Some(scope) = self.scopes.last_mut() {
+            scope.tables.clear();
+        }
+        let equalities = select.selection.iter().flat_map(conditions::equalities);
+        let mut restrictions: Vec<_> = equalities.map(|equality| (equality, None)).collect();
+        for from in &select.from {
+            self.add_tables(from, &mut restrictions);
+        }
+        for restriction in &restrictions {
+            self.restrict(restriction);
+        }
+        if let Some(condition) = &select.selection {
+            self.add_filters(condition);
+        }
+        for item in &select.projection {
+            self.add_output(item);
+        }
+        Continue(())
+    }
+
+    fn pre_visit_expr(&mut self, expr: &Expr) -> ControlFlow<()> {
+        if let Some(column) = conditions::column(expr) {
+            self.add_column(&column);
+        }
+        // `to_json(u)` and `json_agg(u.*)` use the whole row.
+        match expr {
+            Expr::Identifier(name) => self.add_column(&star(Some(lower(name)))),
+            Expr::QualifiedWildcard(table, _) => self.add_column(&star(Some(unqualified(table)))),
+            Expr::Function(ast::Function { args: FunctionArguments::List(list), .. }) => {
+                for argument in &list.args {
+                    if let FunctionArg::Unnamed(FunctionArgExpr::QualifiedWildcard(table)) = argument {
+                        self.add_column(&star(Some(unqualified(table))));
+                    }
+                }
+            }
+            _ => {}
+        }
+        Continue(())
+    }
+}

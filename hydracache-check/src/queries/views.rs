@@ -1,0 +1,95 @@
+//! Adds the tables behind the views that a statement mentions.
+
+use std::collections::HashMap;
+
+use super::effects::{ALL, Change, Kind, Names, Statement, Use, all_columns};
+use super::sql::{self, Reading};
+use crate::schema::Schema;
+
+pub(super) struct Views<'a> {
+    schema: &'a Schema,
+    queries: HashMap<&'a str, Reading>,
+}
+
+impl<'a> Views<'a> {
+    pub(super) fn of(schema: &'a Schema) -> Self {
+        let queries =
+            schema.views.iter().map(|(name, text)| (&**name, sql::read_view(text, schema))).collect();
+        Self { schema, queries }
+    }
+
+    pub(super) fn add_tables(&self, statement: &mut Statement) {
+        for used in std::mem::take(&mut statement.uses) {
+            self.add_use(used, statement, &mut Vec::new());
+        }
+        for change in statement.changes.clone() {
+            if self.queries.contains_key(&*change.table) {
+                statement.changes.push(self.change_behind(change));
+            }
+        }
+    }
+
+    /// `open` has the views around this one, because a view may mention itself.
+    fn add_use(&self, outer: Use, statement: &mut Statement, open: &mut Vec<String>) {
+        if let Some(view) = self.queries.get(&*outer.table)
+            && !open.contains(&outer.table)
+        {
+            open.push(outer.table.clone());
+            for at in 0..view.statement.uses.len() {
+                self.add_use(self.use_behind(&outer, view, at), statement, open);
+            }
+            open.pop();
+            statement.doubts.extend(view.statement.doubts.iter().cloned());
+        }
+        statement.uses.push(outer);
+    }
+
+    /// One of the view's uses, with the conditions of the query that reads the view.
+    fn use_behind(&self, outer: &Use, view: &Reading, at: usize) -> Use {
+        let mut inner = view.statement.uses[at].clone();
+        inner.selectors.extend(columns_behind(&outer.selectors, view, at));
+        let filters = columns_behind(&outer.filters, view, at);
+        inner.chooses_rows |= outer.chooses_rows && !filters.is_empty();
+        inner.filters.extend(filters);
+        self.apply_renames(&mut inner);
+        inner.by_key |= self.schema.key_of(&inner.table).is_some_and(|key| inner.selectors.contains(key));
+        inner
+    }
+
+    fn apply_renames(&self, used: &mut Use) {
+        if !self.schema.knows(&used.table)
+            && let Some(new) = self.schema.renamed.get(&used.table)
+        {
+            used.table.clone_from(new);
+        }
+        let Some(table) = self.schema.tables.get(&used.table) else { return };
+        for (old, new) in &table.renamed {
+            for columns in [&mut used.columns, &mut used.filters] {
+                if columns.contains(old) {
+                    columns.insert(new.clone());
+                }
+            }
+        }
+    }
+
+    /// A write to a view changes its main table.
+    fn change_behind(&self, change: Change) -> Change {
+        let mut behind = Statement::default();
+        self.add_use(Use { table: change.table, ..Use::default() }, &mut behind, &mut Vec::new());
+        let kind = if let Kind::Update(_) = change.kind { Kind::Update(all_columns()) } else { change.kind };
+        Change::new(&behind.uses[0].table, kind)
+    }
+}
+
+/// The columns of one of the view's uses that it returns under these names.
+fn columns_behind(names: &Names, view: &Reading, at: usize) -> Names {
+    let mut columns = Names::new();
+    for output in view.outputs.iter().filter(|output| output.of_use == at) {
+        if output.name == ALL {
+            columns.extend(names.iter().cloned());
+        } else if names.contains(&output.name) {
+            columns.insert(output.column.clone());
+        }
+    }
+    columns
+}

@@ -1,0 +1,105 @@
+//! What the check could not compare, and therefore fails the test until it is allowed.
+
+use std::collections::BTreeSet;
+
+use crate::exceptions::{Allowed, Exceptions};
+use crate::program::Program;
+use crate::queries::effects::Doubt;
+use crate::source::{FunctionId, Unreadable};
+
+/// A file, a line and a message, in the order of the report.
+type Finding<'a> = (&'a str, usize, String);
+
+pub(super) fn describe(program: &Program, exceptions: &Exceptions) -> Vec<String> {
+    let mut findings = BTreeSet::new();
+    findings.extend(program.source.unreadable.iter().chain(&program.schema.unreadable).map(unreadable));
+    findings.extend(unlinked_attributes(program, exceptions));
+    findings.extend(computed_tags(program, exceptions));
+    findings.extend(unknown_writes(program, exceptions));
+    let mut lines: Vec<_> =
+        findings.into_iter().map(|(file, line, text)| format!("{file}:{line}: {text}")).collect();
+
+    if program.reads.values().all(|read| read.uses.is_empty()) {
+        lines.push(
+            "no cached function has a query, so nothing was compared\n  fix: move the test to the crate that \
+             links your `#[cached]` functions, or add `.directory(..)` with their source"
+                .to_owned(),
+        );
+    } else if !program.schema.knows_cascades && !exceptions.allows(&Allowed::NoSchema) {
+        lines.push(
+            "no `CREATE TABLE` was found, so cascades are unknown\n  fix: save the schema as an `.sql` file next \
+             to the source, or add `.allow_no_schema(\"why\")`"
+                .to_owned(),
+        );
+    }
+    lines
+}
+
+fn unreadable(Unreadable { file, line, what }: &Unreadable) -> Finding<'_> {
+    (file, *line, format!("{what}\n  fix: correct it, or add `.skip_path({file:?}, \"why\")`"))
+}
+
+fn at_function<'a>(program: &Program<'a>, function: FunctionId, text: String) -> Finding<'a> {
+    (program.file_of(function), program.source.functions[function].line, text)
+}
+
+fn unlinked_attributes<'a>(program: &Program<'a>, exceptions: &Exceptions) -> Vec<Finding<'a>> {
+    let mut findings = Vec::new();
+    for (&id, &attribute) in &program.attributes.unlinked {
+        let (allowed, exception) = match attribute {
+            "cached" => (Allowed::Read(id), "allow_read"),
+            _ => (Allowed::Write(id), "allow_write"),
+        };
+        if !exceptions.allows(&allowed) {
+            let name = program.names.shortest(id);
+            let library = &program.source.functions[id].path[0];
+            let text = format!(
+                "`{name}` has `#[{attribute}]`, but is not linked into this test\n  \
+                 fix: move the test to the binary, add `use {library} as _;` for a library, or enable its feature\n  \
+                 or: add `.{exception}({name:?}, \"why\")`, which leaves it unchecked"
+            );
+            findings.push(at_function(program, id, text));
+        }
+    }
+    findings
+}
+
+fn computed_tags<'a>(program: &Program<'a>, exceptions: &Exceptions) -> Vec<Finding<'a>> {
+    let mut findings = Vec::new();
+    for (&id, read) in &program.reads {
+        if !read.uses.is_empty() && read.has_computed_tag() && !exceptions.allows(&Allowed::Read(id)) {
+            let name = program.names.shortest(id);
+            let text = format!(
+                "`{name}` has a computed tag, so no write was compared with it\n  \
+                 fix: write its tags as templates, or add `.allow_read({name:?}, \"why\")`"
+            );
+            findings.push(at_function(program, id, text));
+        }
+    }
+    findings
+}
+
+fn unknown_writes<'a>(program: &Program<'a>, exceptions: &Exceptions) -> Vec<Finding<'a>> {
+    let cached: BTreeSet<_> =
+        program.reads.values().flat_map(|read| &read.uses).map(|used| &used.table).collect();
+    let mut findings = Vec::new();
+    for (id, effects) in program.effects.iter().enumerate() {
+        for statement in &effects.statements {
+            for doubt in &statement.doubts {
+                let Doubt::Write { what, tables } = doubt else { continue };
+                let mut of_reads = tables.iter().filter(|table| cached.contains(table));
+                let matters = tables.is_empty()
+                    || of_reads.any(|table| !exceptions.allows(&Allowed::Table(table.clone())));
+                if matters && !exceptions.allows(&Allowed::Write(id)) {
+                    let name = program.names.shortest(id);
+                    let text = format!(
+                        "`{name}` has a write that is not understood: {what}. None of its callers is checked\n  \
+                         fix: check their invalidations yourself, and add `.allow_write({name:?}, \"why\")`"
+                    );
+                    findings.push((program.file_of(id), statement.line, text));
+                }
+            }
+        }
+    }
+    findings
+}

@@ -1,0 +1,87 @@
+//! Says how much was compared, and lists what was not.
+
+use std::collections::BTreeSet;
+
+use super::join;
+use crate::program::Program;
+use crate::queries::effects::Doubt;
+use crate::source::{FunctionId, Unreadable};
+
+pub(super) fn write(program: &Program) -> String {
+    let reads = program.reads.values().filter(|read| !read.uses.is_empty() && !read.has_computed_tag());
+    let writes = program
+        .effects
+        .iter()
+        .filter(|own| own.statements.iter().any(|statement| !statement.changes.is_empty()));
+    let mut lines = vec![format!(
+        "compared the tables of {} and {}; the audit compares ids",
+        counted(reads.count(), "read"),
+        counted(writes.count(), "write")
+    )];
+    let in_reads = program.reads.values().flat_map(|read| &read.body).copied().collect();
+    for (label, items) in [
+        ("no query found", without_query(program)),
+        ("trusted", trusted(program)),
+        ("not followed", not_followed(program, &in_reads)),
+        ("not understood", not_understood(program, &in_reads)),
+    ] {
+        if !items.is_empty() {
+            lines.push(format!("  {label}: {}", join(items, ", ")));
+        }
+    }
+    lines.join("\n")
+}
+
+fn counted(count: usize, noun: &str) -> String {
+    if count == 1 { format!("1 {noun}") } else { format!("{count} {noun}s") }
+}
+
+fn without_query(program: &Program) -> BTreeSet<String> {
+    let reads = program
+        .reads
+        .iter()
+        .filter(|(_, read)| read.follows.iter().all(|id| program.reads[id].uses.is_empty()));
+    reads.map(|(&id, _)| program.names.shortest(id)).collect()
+}
+
+fn trusted(program: &Program) -> BTreeSet<String> {
+    let writes = program.attributes.writes.iter();
+    writes
+        .filter_map(|(&id, write)| Some(format!("{} ({})", program.names.shortest(id), write.trusted?)))
+        .collect()
+}
+
+/// Code in the database, and the ambiguous calls that may hide a write or a cached function's query.
+fn not_followed(program: &Program, in_reads: &BTreeSet<FunctionId>) -> BTreeSet<String> {
+    let writing = methods(program, &program.graph.writing);
+    let querying = methods(program, &program.graph.querying);
+    let mut items = program.schema.not_followed.clone();
+    for (id, effects) in program.effects.iter().enumerate() {
+        let relevant = if in_reads.contains(&id) { &querying } else { &writing };
+        for (method, _) in effects.ambiguous.intersection(relevant) {
+            items.insert(format!("the call of `{method}` in {}", program.names.shortest(id)));
+        }
+    }
+    items
+}
+
+fn methods(program: &Program, functions: &BTreeSet<FunctionId>) -> BTreeSet<(String, usize)> {
+    let functions = functions.iter().map(|&id| &program.source.functions[id]);
+    functions.filter_map(|function| Some((function.name.clone(), function.arity_as_method()?))).collect()
+}
+
+fn not_understood(program: &Program, in_reads: &BTreeSet<FunctionId>) -> BTreeSet<String> {
+    let mut items = BTreeSet::new();
+    for Unreadable { file, line, what } in &program.schema.not_understood {
+        items.insert(format!("{file}:{line} ({what})"));
+    }
+    for (id, effects) in program.effects.iter().enumerate() {
+        for doubt in effects.statements.iter().flat_map(|statement| &statement.doubts) {
+            let (Doubt::Read { what } | Doubt::Write { what, .. } | Doubt::Listed { what }) = doubt;
+            if in_reads.contains(&id) || !matches!(doubt, Doubt::Read { .. }) {
+                items.insert(format!("{} ({what})", program.names.shortest(id)));
+            }
+        }
+    }
+    items
+}

@@ -1,0 +1,266 @@
+//! Splits a parsed file into modules and functions.
+
+use std::mem;
+
+use syn::visit_mut::{self, VisitMut};
+use syn::{Attribute, Block, Expr, Ident, ImplItem, Item, Signature, Stmt, TraitItem, Type, Visibility};
+
+use super::files::Place;
+use super::{
+    Function, FunctionKind, ItemPath, Module, ModuleId, Source, cfg, last_word, line_of, macro_contents,
+    name_of, strings_in, words,
+};
+
+/// The `impl` block or the trait around a function.
+#[derive(Default)]
+struct Owner {
+    name: Option<String>,
+    self_type: Option<Type>,
+    of_trait: Option<String>,
+    generics: syn::Generics,
+    attributes: Vec<Attribute>,
+}
+
+/// What a function, a constant and a macro have in common.
+struct Definition {
+    name: Ident,
+    kind: FunctionKind,
+    /// `None` if it is as visible as its module.
+    visibility: Option<Visibility>,
+    attributes: Vec<Attribute>,
+    signature: Option<Signature>,
+    body: Block,
+}
+
+impl Definition {
+    fn function(
+        attributes: Vec<Attribute>,
+        visibility: Option<Visibility>,
+        signature: Signature,
+        body: Block,
+    ) -> Self {
+        let name = signature.ident.clone();
+        Self { name, kind: FunctionKind::Function, visibility, attributes, signature: Some(signature), body }
+    }
+
+    fn constant(name: Ident, values: impl IntoIterator<Item = Expr>) -> Self {
+        let stmts = values.into_iter().map(|value| Stmt::Expr(value, None)).collect();
+        let body = Block { brace_token: syn::token::Brace::default(), stmts };
+        Self {
+            name,
+            kind: FunctionKind::Constant,
+            visibility: None,
+            attributes: Vec::new(),
+            signature: None,
+            body,
+        }
+    }
+}
+
+impl Source {
+    pub(super) fn add_file(&mut self, place: Place, syntax: syn::File) {
+        let mut module = Module {
+            path: place.module,
+            file: self.files.len(),
+            visible_in: place.visible_in,
+            ..Module::default()
+        };
+        module.scope.globs.extend(place.same_as);
+        self.files.push(place.file);
+        self.add_module(module, syntax.items);
+    }
+
+    fn add_module(&mut self, module: Module, items: Vec<Item>) -> ModuleId {
+        let id = self.modules.len();
+        if module.outer.is_none() {
+            self.modules_by_path.entry(module.path.clone()).or_default().push(id);
+        }
+        self.modules.push(module);
+        for item in items {
+            self.add_item(id, item);
+        }
+        id
+    }
+
+    fn add_item(&mut self, module: ModuleId, item: Item) {
+        // The items that come from a macro have not been filtered yet.
+        if cfg::is_excluded(cfg::attributes_of_item(&item)) {
+            return;
+        }
+        self.modules[module].scope.declare(&item);
+        let free = Owner::default();
+        match item {
+            Item::Fn(item) => {
+                self.define(
+                    module,
+                    &free,
+                    Definition::function(item.attrs, Some(item.vis), item.sig, *item.block),
+                );
+            }
+            Item::Const(item) => self.define(module, &free, Definition::constant(item.ident, [*item.expr])),
+            Item::Static(item) => self.define(module, &free, Definition::constant(item.ident, [*item.expr])),
+            Item::Mod(item) => self.add_inline_module(module, item),
+            Item::Impl(block) => self.add_impl(module, block),
+            Item::Trait(block) => self.add_trait(module, block),
+            Item::Macro(item) => self.add_macro(module, item),
+            Item::Use(_) => {}
+            other => self.modules[module].items.push(other),
+        }
+    }
+
+    fn add_inline_module(&mut self, parent: ModuleId, item: syn::ItemMod) {
+        let Some((_, items)) = item.content else { return };
+        let parent = &self.modules[parent];
+        let module = Module {
+            path: [parent.path.clone(), vec![name_of(&item.ident)]].concat(),
+            file: parent.file,
+            visible_in: visible_in(&item.vis, &parent.path, &parent.visible_in),
+            ..Module::default()
+        };
+        self.add_module(module, items);
+    }
+
+    fn add_impl(&mut self, module: ModuleId, mut block: syn::ItemImpl) {
+        let owner = Owner {
+            name: Some(name_of_type(&block.self_ty)),
+            self_type: Some((*block.self_ty).clone()),
+            of_trait: block.trait_.as_ref().map(|(path, _)| last_word(path)),
+            generics: block.generics.clone(),
+            attributes: block.attrs.clone(),
+        };
+        for item in mem::take(&mut block.items) {
+            match item {
+                ImplItem::Fn(item) => {
+                    let visibility = owner.of_trait.is_none().then_some(item.vis);
+                    self.define(
+                        module,
+                        &owner,
+                        Definition::function(item.attrs, visibility, item.sig, item.block),
+                    );
+                }
+                ImplItem::Const(item) => {
+                    self.define(module, &owner, Definition::constant(item.ident, [item.expr]))
+                }
+                other => block.items.push(other),
+            }
+        }
+        self.modules[module].items.push(Item::Impl(block));
+    }
+
+    fn add_trait(&mut self, module: ModuleId, mut block: syn::ItemTrait) {
+        let name = Some(name_of(&block.ident));
+        let owner =
+            Owner { of_trait: name.clone(), name, generics: block.generics.clone(), ..Owner::default() };
+        for item in mem::take(&mut block.items) {
+            match item {
+                TraitItem::Fn(syn::TraitItemFn { attrs, sig, default: Some(body), .. }) => {
+                    self.define(module, &owner, Definition::function(attrs, None, sig, body));
+                }
+                TraitItem::Const(syn::TraitItemConst { ident, default: Some((_, value)), .. }) => {
+                    self.define(module, &owner, Definition::constant(ident, [value]));
+                }
+                other => block.items.push(other),
+            }
+        }
+        self.modules[module].items.push(Item::Trait(block));
+    }
+
+    fn add_macro(&mut self, module: ModuleId, item: syn::ItemMacro) {
+        if let Some(name) = item.ident.clone() {
+            let strings =
+                strings_in(item.mac.tokens.clone()).into_iter().map(|text| syn::parse_quote!(#text));
+            let definition = Definition { kind: FunctionKind::Macro, ..Definition::constant(name, strings) };
+            self.define(module, &Owner::default(), definition);
+        } else if let Some(last) = item.mac.path.segments.last() {
+            // `cfg_if!` contains items. The rest, as in `lazy_static!`, counts as a constant.
+            let mut rest = Definition::constant(last.ident.clone(), []);
+            rest.body.stmts = macro_contents(&item.mac).0;
+            for item in take_items(&mut rest.body) {
+                self.add_item(module, item);
+            }
+            // A call without arguments stands for the strings in the macro's definition.
+            let path = &item.mac.path;
+            rest.body.stmts.push(syn::parse_quote!(#path!();));
+            self.define(module, &Owner::default(), rest);
+        }
+        self.modules[module].items.push(Item::Macro(item));
+    }
+
+    fn define(&mut self, mut module: ModuleId, owner: &Owner, mut definition: Definition) {
+        let name = name_of(&definition.name);
+        let parent = &self.modules[module];
+        let file = parent.file;
+        let path: ItemPath = parent.path.iter().chain(&owner.name).chain([&name]).cloned().collect();
+        let visible_in = match &definition.visibility {
+            Some(visibility) => visible_in(visibility, &parent.path, &parent.visible_in),
+            None => parent.visible_in.clone(),
+        };
+        let items = take_items(&mut definition.body);
+        if !items.is_empty() {
+            let body = Module { path: path.clone(), file, outer: Some(module), ..Module::default() };
+            module = self.add_module(body, items);
+        }
+        definition.attributes.extend(owner.attributes.iter().cloned());
+        self.functions.push(Function {
+            name,
+            path,
+            kind: definition.kind,
+            file,
+            line: line_of(definition.name.span()),
+            module,
+            visible_in,
+            owner: owner.name.clone(),
+            self_type: owner.self_type.clone(),
+            of_trait: owner.of_trait.clone(),
+            outer_generics: owner.generics.clone(),
+            attributes: cfg::possible_attributes(definition.attributes),
+            signature: definition.signature,
+            body: definition.body,
+        });
+    }
+}
+
+/// The module within which code can refer to an item of `module`. Empty if all code can.
+pub(super) fn visible_in(visibility: &Visibility, module: &[String], of_module: &[String]) -> ItemPath {
+    let length = match visibility {
+        Visibility::Public(_) => 0,
+        Visibility::Restricted(to) if to.path.is_ident("super") => module.len() - 1,
+        Visibility::Restricted(to) if words(&to.path)[0] == "crate" => to.path.segments.len(),
+        _ => module.len(),
+    };
+    module.iter().take(length.max(of_module.len())).cloned().collect()
+}
+
+fn name_of_type(of: &Type) -> String {
+    match of {
+        Type::Path(named) => last_word(&named.path),
+        Type::Reference(inner) => name_of_type(&inner.elem),
+        Type::Group(inner) => name_of_type(&inner.elem),
+        Type::TraitObject(object) => match object.bounds.first() {
+            Some(syn::TypeParamBound::Trait(bound)) => last_word(&bound.path),
+            _ => "_".to_owned(),
+        },
+        _ => "_".to_owned(),
+    }
+}
+
+/// Moves the items out of a body, at any depth.
+fn take_items(body: &mut Block) -> Vec<Item> {
+    struct Taken(Vec<Item>);
+
+    impl VisitMut for Taken {
+        fn visit_block_mut(&mut self, block: &mut Block) {
+            for statement in mem::take(&mut block.stmts) {
+                match statement {
+                    Stmt::Item(item) => self.0.push(item),
+                    other => block.stmts.push(other),
+                }
+            }
+            visit_mut::visit_block_mut(self, block);
+        }
+    }
+
+    let mut taken = Taken(Vec::new());
+    taken.visit_block_mut(body);
+    taken.0
+}

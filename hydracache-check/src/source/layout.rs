@@ -1,0 +1,211 @@
+//! Finds the program's Rust files, SQL files and crates.
+
+use std::collections::{BTreeSet, HashSet};
+use std::path::{Path, PathBuf};
+use std::{env, fs, io};
+
+use cargo_metadata::{Metadata, MetadataCommand};
+use walkdir::{DirEntry, WalkDir};
+
+use super::{File, Unreadable};
+
+/// Next to a `Cargo.toml`, these are not part of the program.
+const NOT_THE_PROGRAM: [&str; 5] = ["tests", "examples", "benches", "target", "build.rs"];
+
+#[derive(Default)]
+pub(crate) struct Layout {
+    /// Paths in the report are relative to this directory.
+    pub(crate) root: PathBuf,
+    pub(crate) sql_files: Vec<File>,
+    pub(super) rust_files: Vec<File>,
+    /// The root file and the name of each crate that Cargo knows.
+    pub(super) crates: Vec<(PathBuf, String)>,
+    pub(super) unreadable: Vec<Unreadable>,
+    skipped: Vec<PathBuf>,
+    packages: BTreeSet<PathBuf>,
+    /// Canonical paths, so that each symlink is followed once.
+    seen: HashSet<PathBuf>,
+}
+
+/// The directory of the package whose test is running.
+pub(crate) fn package_directory() -> PathBuf {
+    let directory = PathBuf::from(env::var_os("CARGO_MANIFEST_DIR").unwrap_or_else(|| ".".into()));
+    canonical(&directory)
+}
+
+/// The text of a file, without its byte order mark. A comment in a legacy encoding does no harm.
+pub(crate) fn read_text(path: &Path) -> io::Result<String> {
+    let bytes = fs::read(path)?;
+    if bytes.starts_with(&[0xFF, 0xFE]) || bytes.starts_with(&[0xFE, 0xFF]) {
+        return Err(io::Error::other("it is UTF-16, not UTF-8"));
+    }
+    Ok(String::from_utf8_lossy(&bytes).trim_start_matches('\u{feff}').to_owned())
+}
+
+impl Layout {
+    /// The files of the workspace's members, and the SQL files between them.
+    pub(crate) fn of_workspace() -> Result<Self, String> {
+        let package = package_directory();
+        let workspace = metadata(&package).map_err(|error| {
+            format!(
+                "cannot find the workspace of {}: {}\n  fix: run the test with Cargo, or add `.directory(..)`",
+                package.display(),
+                error.to_string().trim()
+            )
+        })?;
+        let root = canonical(workspace.workspace_root.as_ref());
+        let mut layout = Self { root: root.clone(), ..Self::default() };
+        layout.add_crates(&workspace);
+        for member in layout.packages.clone() {
+            layout.walk(&member, |directory| !is_package(directory));
+        }
+        let in_members = layout.rust_files.len();
+        layout.walk(&root, |directory| !is_package(directory));
+        layout.rust_files.truncate(in_members);
+        Ok(layout)
+    }
+
+    pub(crate) fn of_directories(directories: &[PathBuf]) -> Result<Self, String> {
+        let starts = directories.iter().map(|path| existing(path)).collect::<Result<Vec<_>, _>>()?;
+        let mut layout = Self { root: common_directory(&starts), ..Self::default() };
+        for start in &starts {
+            layout.walk(start, |_| true);
+        }
+        let packages: BTreeSet<_> = layout.seen.iter().filter(|path| is_package(path)).cloned().collect();
+        for package in packages {
+            // Without Cargo's answer, a crate is named after its directory.
+            if !layout.packages.contains(&package)
+                && let Ok(workspace) = metadata(&package)
+            {
+                layout.add_crates(&workspace);
+            }
+        }
+        Ok(layout)
+    }
+
+    /// Leaves out a file or a directory. Returns whether it had anything to read.
+    pub(crate) fn skip(&mut self, path: &Path) -> bool {
+        let path = canonical(&self.root.join(path));
+        let before = self.len();
+        self.rust_files.retain(|file| !file.path.starts_with(&path));
+        self.sql_files.retain(|file| !file.path.starts_with(&path));
+        self.unreadable.retain(|entry| !self.root.join(&entry.file).starts_with(&path));
+        let is_outside = !path.starts_with(&self.root);
+        self.skipped.push(path);
+        // A `#[path]` attribute may lead to a file outside.
+        is_outside || self.len() < before
+    }
+
+    fn len(&self) -> usize {
+        self.rust_files.len() + self.sql_files.len() + self.unreadable.len()
+    }
+
+    pub(super) fn is_skipped(&self, path: &Path) -> bool {
+        self.skipped.iter().any(|skipped| path.starts_with(skipped))
+    }
+
+    pub(super) fn file(&self, path: &Path) -> File {
+        let shown = path.strip_prefix(&self.root).unwrap_or(path);
+        File { path: canonical(path), shown: shown.to_string_lossy().replace('\\', "/") }
+    }
+
+    fn add_crates(&mut self, workspace: &Metadata) {
+        for package in &workspace.packages {
+            self.packages.extend(package.manifest_path.parent().map(|path| canonical(path.as_ref())));
+            for target in &package.targets {
+                self.crates.push((canonical(target.src_path.as_ref()), target.name.replace('-', "_")));
+            }
+        }
+    }
+
+    fn walk(&mut self, start: &Path, enters: fn(&Path) -> bool) {
+        let mut entries = WalkDir::new(start).follow_links(true).sort_by_file_name().into_iter();
+        while let Some(entry) = entries.next() {
+            let entry = match entry {
+                Ok(entry) => entry,
+                Err(error) => {
+                    self.add_error(&error);
+                    continue;
+                }
+            };
+            let path = entry.path();
+            let is_wanted = entry.depth() == 0 || (!is_ignored(&entry) && enters(path));
+            if entry.file_type().is_dir() {
+                if !is_wanted || !self.seen.insert(canonical(path)) {
+                    entries.skip_current_dir();
+                }
+            } else if is_wanted && is_source(path) && self.seen.insert(canonical(path)) {
+                let file = self.file(path);
+                let files =
+                    if has_extension(path, "rs") { &mut self.rust_files } else { &mut self.sql_files };
+                files.push(file);
+            }
+        }
+    }
+
+    /// Only a source file counts. A project often has a database volume that its user may not read, and an
+    /// editor's lock file is a dangling symlink.
+    fn add_error(&mut self, error: &walkdir::Error) {
+        if let (Some(path), Some(cause)) = (error.path(), error.io_error())
+            && is_source(path)
+            && !is_hidden(path)
+        {
+            self.unreadable.push(Unreadable::file(&self.file(path), cause));
+        }
+    }
+}
+
+impl Unreadable {
+    pub(crate) fn file(file: &File, cause: &io::Error) -> Self {
+        Self { file: file.shown.clone(), line: 1, what: format!("this file cannot be read: {cause}") }
+    }
+}
+
+fn metadata(package: &Path) -> cargo_metadata::Result<Metadata> {
+    MetadataCommand::new().current_dir(package).no_deps().other_options(["--offline".to_owned()]).exec()
+}
+
+fn existing(directory: &Path) -> Result<PathBuf, String> {
+    let package = package_directory();
+    package.join(directory).canonicalize().map_err(|error| {
+        format!(
+            "`.directory(\"{}\")` cannot be read: {error}\n  fix: give a path relative to {}",
+            directory.display(),
+            package.display()
+        )
+    })
+}
+
+fn common_directory(paths: &[PathBuf]) -> PathBuf {
+    let mut common = paths.first().cloned().unwrap_or_default();
+    while (common.is_file() || !paths.iter().all(|path| path.starts_with(&common))) && common.pop() {}
+    common
+}
+
+pub(super) fn canonical(path: &Path) -> PathBuf {
+    path.canonicalize().unwrap_or_else(|_| path.to_owned())
+}
+
+fn is_ignored(entry: &DirEntry) -> bool {
+    let path = entry.path();
+    let name = entry.file_name().to_string_lossy();
+    let is_build_output = entry.file_type().is_dir() && path.join("CACHEDIR.TAG").exists();
+    let is_other_target = NOT_THE_PROGRAM.contains(&&*name) && path.parent().is_some_and(is_package);
+    is_hidden(path) || name == "node_modules" || is_build_output || is_other_target
+}
+
+fn is_hidden(path: &Path) -> bool {
+    path.file_name().is_some_and(|name| name.as_encoded_bytes().starts_with(b"."))
+}
+
+fn is_package(directory: &Path) -> bool {
+    directory.join("Cargo.toml").is_file()
+}
+
+fn is_source(path: &Path) -> bool {
+    has_extension(path, "rs") || has_extension(path, "sql")
+}
+
+fn has_extension(path: &Path, extension: &str) -> bool {
+    path.extension().is_some_and(|own| own.eq_ignore_ascii_case(extension))
+}

@@ -1,0 +1,155 @@
+//! Step 1: the program's files, modules and functions, without its tests.
+//!
+//! | file | job |
+//! |---|---|
+//! | `layout.rs` | finds the files and the crates |
+//! | `files.rs` | parses the files, and gives each its module path |
+//! | `cfg.rs` | removes test code |
+//! | `items.rs` | splits a file into modules and functions |
+//! | `names.rs` | resolves a path through imports |
+//! | `syntax.rs` | small questions about syntax |
+
+mod cfg;
+mod files;
+mod items;
+mod layout;
+mod names;
+mod syntax;
+
+use std::collections::HashMap;
+use std::path::PathBuf;
+
+pub(crate) use layout::{Layout, package_directory, read_text};
+pub(crate) use syntax::{last_word, line_of, macro_contents, name_of, strings_in, words};
+
+pub(crate) type FileId = usize;
+pub(crate) type ModuleId = usize;
+pub(crate) type FunctionId = usize;
+/// An absolute path, which begins with the crate's name.
+pub(crate) type ItemPath = Vec<String>;
+
+#[derive(Default)]
+pub(crate) struct Source {
+    pub(crate) files: Vec<File>,
+    pub(crate) modules: Vec<Module>,
+    pub(crate) functions: Vec<Function>,
+    pub(crate) unreadable: Vec<Unreadable>,
+    /// A path has several modules if `cfg` chooses between them.
+    modules_by_path: HashMap<ItemPath, Vec<ModuleId>>,
+    resolved: names::Resolved,
+}
+
+#[derive(Clone)]
+pub(crate) struct File {
+    /// The canonical path.
+    pub(crate) path: PathBuf,
+    /// The path in the report.
+    pub(crate) shown: String,
+}
+
+/// A file, or a part of one, that the check cannot read.
+#[derive(Clone)]
+pub(crate) struct Unreadable {
+    pub(crate) file: String,
+    pub(crate) line: usize,
+    pub(crate) what: String,
+}
+
+/// A module, or the body of a function that has its own items or imports.
+#[derive(Default)]
+pub(crate) struct Module {
+    pub(crate) path: ItemPath,
+    pub(crate) file: FileId,
+    /// Its types, macro calls, traits and `impl` blocks. Functions and constants are moved out.
+    pub(crate) items: Vec<syn::Item>,
+    /// The scope around a function's body.
+    outer: Option<ModuleId>,
+    /// The module within which code can refer to this one. Empty if it is public.
+    visible_in: ItemPath,
+    scope: names::Scope,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum FunctionKind {
+    Function,
+    /// A `const` or a `static`.
+    Constant,
+    /// A `macro_rules!` definition. Its body is its strings.
+    Macro,
+}
+
+pub(crate) struct Function {
+    pub(crate) name: String,
+    /// Its module, its owner and its name.
+    pub(crate) path: ItemPath,
+    pub(crate) kind: FunctionKind,
+    pub(crate) file: FileId,
+    pub(crate) line: usize,
+    /// The scope of its signature and body.
+    pub(crate) module: ModuleId,
+    /// The module within which code can refer to it. Empty if it is public.
+    pub(crate) visible_in: ItemPath,
+    /// The type of its `impl` block, or the trait of a default method.
+    pub(crate) owner: Option<String>,
+    pub(crate) self_type: Option<syn::Type>,
+    pub(crate) of_trait: Option<String>,
+    pub(crate) outer_generics: syn::Generics,
+    /// Its attributes, followed by those of its `impl` block.
+    pub(crate) attributes: Vec<syn::Attribute>,
+    pub(crate) signature: Option<syn::Signature>,
+    pub(crate) body: syn::Block,
+}
+
+impl Source {
+    pub(crate) fn read(layout: &Layout) -> Self {
+        let parsed = files::parse(layout);
+        let mut source = Self { unreadable: parsed.unreadable, ..Self::default() };
+        for (place, syntax) in parsed.places.into_iter().zip(parsed.syntax) {
+            source.add_file(place, syntax);
+        }
+        source
+    }
+
+    pub(crate) fn has_attribute(&self, function: &Function, name: &str) -> bool {
+        self.attribute(function, name).is_some()
+    }
+
+    /// The path that an option of `#[cached]` begins with: `get_user` for `entries = get_user(*ids)`.
+    pub(crate) fn cached_option(&self, function: &Function, option: &str) -> Option<syn::Path> {
+        syntax::path_of_option(self.attribute(function, "cached")?, option)
+    }
+
+    /// Finds the attribute even if an import has renamed it.
+    fn attribute<'a>(&self, function: &'a Function, name: &str) -> Option<&'a syn::Attribute> {
+        function.attributes.iter().find(|attribute| {
+            let paths = self.resolve(function.module, &words(attribute.path()));
+            match paths.first().map(Vec::as_slice) {
+                // The `cached` crate has an attribute with the same name.
+                Some([first, .., last]) => last == name && first != "cached",
+                _ => attribute.path().is_ident(name),
+            }
+        })
+    }
+}
+
+impl Function {
+    /// The number of its parameters, including `self`.
+    pub(crate) fn arity(&self) -> Option<usize> {
+        Some(self.signature.as_ref()?.inputs.len())
+    }
+
+    /// `None` unless it takes `self`.
+    pub(crate) fn arity_as_method(&self) -> Option<usize> {
+        self.signature.as_ref()?.receiver().and(self.arity())
+    }
+
+    pub(crate) fn is_async(&self) -> bool {
+        self.signature.as_ref().is_some_and(|signature| signature.asyncness.is_some())
+    }
+
+    /// Whether it is a migration of SeaORM or refinery, which runs before anything is cached.
+    pub(crate) fn is_migration(&self) -> bool {
+        self.of_trait.as_deref() == Some("MigrationTrait")
+            || (self.name == "migration" && self.path.iter().any(|module| module.contains("__")))
+    }
+}

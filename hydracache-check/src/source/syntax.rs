@@ -1,0 +1,91 @@
+//! Small questions about Rust syntax.
+
+use proc_macro2::{Span, TokenStream, TokenTree};
+use syn::parse::discouraged::Speculative;
+use syn::parse::{ParseStream, Parser};
+use syn::punctuated::Punctuated;
+use syn::{Block, Expr, Stmt, Token};
+
+/// The identifier without `r#`.
+pub(crate) fn name_of(identifier: &syn::Ident) -> String {
+    let name = identifier.to_string();
+    match name.strip_prefix("r#") {
+        Some(plain) => plain.to_owned(),
+        None => name,
+    }
+}
+
+pub(crate) fn words(path: &syn::Path) -> Vec<String> {
+    path.segments.iter().map(|segment| name_of(&segment.ident)).collect()
+}
+
+pub(crate) fn last_word(path: &syn::Path) -> String {
+    path.segments.last().map(|segment| name_of(&segment.ident)).unwrap_or_default()
+}
+
+pub(crate) fn line_of(span: Span) -> usize {
+    span.start().line
+}
+
+/// The path after `option =` in an attribute.
+pub(super) fn path_of_option(attribute: &syn::Attribute, option: &str) -> Option<syn::Path> {
+    let tokens: Vec<_> = attribute.meta.require_list().ok()?.tokens.clone().into_iter().collect();
+    let mut options = tokens.split(|token| matches!(token, TokenTree::Punct(sign) if sign.as_char() == ','));
+    let found = options.find(|tokens| matches!(tokens, [TokenTree::Ident(name), ..] if name == option))?;
+    let path = found.iter().skip(2).take_while(|token| !matches!(token, TokenTree::Group(_)));
+    syn::parse2(path.cloned().collect()).ok()
+}
+
+/// The string literals at any depth.
+pub(crate) fn strings_in(tokens: TokenStream) -> Vec<syn::LitStr> {
+    let mut strings = Vec::new();
+    for token in tokens {
+        match token {
+            TokenTree::Group(group) => strings.extend(strings_in(group.stream())),
+            TokenTree::Literal(literal) => {
+                if let syn::Lit::Str(string) = syn::Lit::new(literal) {
+                    strings.push(string);
+                }
+            }
+            _ => {}
+        }
+    }
+    strings
+}
+
+/// The code in a macro call, and the tokens that are not code.
+pub(crate) fn macro_contents(call: &syn::Macro) -> (Vec<Stmt>, TokenStream) {
+    let mut unread = TokenStream::new();
+    let code = code_in(call.tokens.clone(), &mut unread);
+    (code, unread)
+}
+
+fn code_in(tokens: TokenStream, unread: &mut TokenStream) -> Vec<Stmt> {
+    if let Ok(list) = Punctuated::<Expr, Token![,]>::parse_terminated.parse2(tokens.clone()) {
+        return list.into_iter().map(|expr| Stmt::Expr(expr, None)).collect();
+    }
+    if let Ok(statements) = Block::parse_within.parse2(tokens.clone()) {
+        return statements;
+    }
+    let mut code = Vec::new();
+    // An error only means that some tokens were left over. What was found before it still counts.
+    let _ = (|input: ParseStream| add_expressions(input, &mut code, unread)).parse2(tokens);
+    code
+}
+
+/// Picks the expressions out of a custom syntax, such as that of `select!`.
+fn add_expressions(input: ParseStream, code: &mut Vec<Stmt>, unread: &mut TokenStream) -> syn::Result<()> {
+    while !input.is_empty() {
+        let attempt = input.fork();
+        if let Ok(expr) = attempt.parse() {
+            input.advance_to(&attempt);
+            code.push(Stmt::Expr(expr, None));
+            continue;
+        }
+        match input.parse()? {
+            TokenTree::Group(group) => code.extend(code_in(group.stream(), unread)),
+            other => unread.extend([other]),
+        }
+    }
+    Ok(())
+}
