@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::attributes::Attributes;
-use crate::queries::effects::{Effects, Statement, Transaction};
+use crate::queries::effects::{Doubt, Effects, Statement, Transaction};
 use crate::source::{FunctionId, Source};
 
 pub(crate) struct Graph {
@@ -55,7 +55,10 @@ impl Graph {
             let own = (0..effects.len()).filter(|&id| effects[id].statements.iter().any(is_wanted));
             reachable(own, |id| callers[id].clone())
         };
-        let writing = with_callers(|statement| !statement.changes.is_empty());
+        let writing = with_callers(|statement| {
+            !statement.changes.is_empty()
+                || statement.doubts.iter().any(|doubt| matches!(doubt, Doubt::Write { .. }))
+        });
         let querying = with_callers(|_| true);
         let mut graph = Self { callers, entry_points, invalidating: Vec::new(), writing, querying };
         graph.add_uncalled();

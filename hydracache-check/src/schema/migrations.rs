@@ -55,7 +55,7 @@ impl Schema {
                 what: "this statement does not parse".to_owned(),
             };
             let text = text.to_lowercase();
-            if text.contains("references") && text.contains("table") {
+            if text.contains("references") && (!script.is_string || text.contains("table")) {
                 self.unreadable.push(place);
             } else if !script.is_string {
                 self.not_understood.push(place);

@@ -99,7 +99,7 @@ impl Reader<'_> {
             return module.clone();
         }
         match directory.parent() {
-            Some(parent) if parent.starts_with(&self.layout.root) && !directory.ends_with("src") => {
+            Some(parent) if self.layout.contains(parent) && !directory.ends_with("src") => {
                 [self.module_of(parent), vec![stem(directory)]].concat()
             }
             _ => vec![crate_named_after(directory)],

@@ -100,6 +100,12 @@ impl Layout {
         self.rust_files.len() + self.sql_files.len() + self.unreadable.len()
     }
 
+    /// Whether the directory is read, or has a file that is.
+    pub(super) fn contains(&self, directory: &Path) -> bool {
+        self.seen.contains(directory)
+            || self.rust_files.iter().any(|file| file.path.parent() == Some(directory))
+    }
+
     pub(super) fn is_skipped(&self, path: &Path) -> bool {
         self.skipped.iter().any(|skipped| path.starts_with(skipped))
     }

@@ -123,7 +123,7 @@ impl Source {
     fn attribute<'a>(&self, function: &'a Function, name: &str) -> Option<&'a syn::Attribute> {
         function.attributes.iter().find(|attribute| {
             let paths = self.resolve(function.module, &words(attribute.path()));
-            match paths.first().map(Vec::as_slice) {
+            match paths.last().map(Vec::as_slice) {
                 // The `cached` crate has an attribute with the same name.
                 Some([first, .., last]) => last == name && first != "cached",
                 _ => attribute.path().is_ident(name),

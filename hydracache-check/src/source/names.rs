@@ -81,6 +81,14 @@ impl Source {
         found
     }
 
+    /// The new names that `use .. as` gives.
+    pub(crate) fn aliases(&self) -> impl Iterator<Item = &str> {
+        let imports = self.modules.iter().flat_map(|module| &module.scope.imports);
+        imports
+            .filter(|(name, paths)| paths.iter().any(|path| path.last() != Some(name)))
+            .map(|(name, _)| &**name)
+    }
+
     /// The modules that a module imports with `*`.
     fn globs(&self, module: ModuleId) -> Vec<ItemPath> {
         if let Some(known) = self.resolved.globs.borrow().get(&module) {

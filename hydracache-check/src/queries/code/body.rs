@@ -172,6 +172,9 @@ impl Body<'_> {
             Expr::Reference(lent) if is_variable && lent.mutability.is_some() => {
                 self.append(expr, &lent.expr)
             }
+            Expr::Assign(new) if self.strings.built_by(&new.left, &self.scope).is_some() => {
+                self.append(&new.left, &new.right)
+            }
             Expr::Let(binding) => self.visit_binding(&binding.pat, &binding.expr),
             Expr::If(_) | Expr::While(_) => self.in_scope(|body| visit::visit_expr(body, expr)),
             Expr::ForLoop(each) => self.in_scope(|body| {

@@ -3,7 +3,7 @@
 use syn::{Expr, ExprMethodCall, Item};
 
 use super::scope::{Scope, Types, has_type};
-use crate::source::{Function, FunctionId, name_of, words};
+use crate::source::{Function, FunctionId, ItemPath, name_of, words};
 
 pub(super) enum Callees {
     /// One method, or the implementations of one trait method.
@@ -27,7 +27,7 @@ impl Scope<'_> {
     /// The functions or constants with this path. `arity` is `None` if the path is not called.
     pub(super) fn functions_at(&self, path: &[String], arity: Option<usize>) -> Vec<FunctionId> {
         let mut found = Vec::new();
-        for candidate in self.resolve(path) {
+        for candidate in self.resolve_function(path) {
             if let Some((name, parent)) = candidate.split_last() {
                 found.extend(self.members_of(parent, name, arity));
             }
@@ -37,11 +37,21 @@ impl Scope<'_> {
         found
     }
 
+    fn resolve_function(&self, path: &[String]) -> Vec<ItemPath> {
+        if path.last().is_some_and(|name| self.index.has_name(name)) {
+            self.resolve(path)
+        } else {
+            Vec::new()
+        }
+    }
+
     fn members_of(&self, parent: &[String], name: &str, arity: Option<usize>) -> Vec<FunctionId> {
         let Some(parent_name) = parent.last() else { return Vec::new() };
-        let members = self.index.members(parent_name, name).iter().copied();
-        let mut found: Vec<_> =
-            members.filter(|&id| self.is_member(self.index.function(id), parent)).collect();
+        let mut found = self.index.exact_members(parent, name).to_vec();
+        if found.is_empty() {
+            let members = self.index.members(parent_name, name).iter();
+            found.extend(members.filter(|&&id| self.is_member(self.index.function(id), parent)));
+        }
         if found.is_empty() {
             // A trait has all methods of its supertraits. A type has only the default methods of its traits.
             let is_trait = matches!(self.index.types.get(parent), Some((_, Item::Trait(_))));
@@ -81,6 +91,9 @@ impl Scope<'_> {
 
     /// The methods of the first of the types that has one with this name.
     pub(super) fn methods_of(&self, types: &Types, name: &str, arity: usize) -> Vec<FunctionId> {
+        if !self.index.has_name(name) {
+            return Vec::new();
+        }
         for parent in types {
             let mut found = self.members_of(parent, name, Some(arity));
             found.retain(|&id| self.index.function(id).arity_as_method().is_some());
@@ -119,9 +132,13 @@ impl Scope<'_> {
         types: &Types,
         fits: impl Fn(&Function) -> bool,
     ) -> Callees {
+        let methods = self.index.methods(&name_of(&call.method), call.args.len() + 1);
+        if methods.is_empty() {
+            return Callees::Foreign;
+        }
         let is_foreign = !types.is_empty() && !self.has_own_type(types);
         let mut found = Vec::new();
-        for &id in self.index.methods(&name_of(&call.method), call.args.len() + 1) {
+        for &id in methods {
             let method = self.index.function(id);
             if (is_foreign && !may_extend_any_type(method)) || !fits(method) {
                 continue;
@@ -139,7 +156,7 @@ impl Scope<'_> {
     /// The cached functions whose handle has this path, such as `get_user` or `Orders::find_cache`.
     pub(super) fn handles_at(&self, path: &[String]) -> Vec<FunctionId> {
         let mut found = Vec::new();
-        for candidate in self.resolve(path) {
+        for candidate in self.resolve_function(path) {
             let Some((name, parent)) = candidate.split_last() else { continue };
             let is_there = |id: &&FunctionId| {
                 self.members_of(parent, &self.index.function(**id).name, None).contains(id)

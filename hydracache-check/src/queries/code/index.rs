@@ -5,7 +5,9 @@ use std::collections::{BTreeSet, HashMap, HashSet};
 
 use syn::Item;
 
-use crate::source::{Function, FunctionId, FunctionKind, ItemPath, ModuleId, Source, last_word, name_of};
+use crate::source::{
+    Function, FunctionId, FunctionKind, ItemPath, ModuleId, Source, last_word, name_of, words,
+};
 
 pub(super) struct Index<'a> {
     pub(super) source: &'a Source,
@@ -15,6 +17,8 @@ pub(super) struct Index<'a> {
     pub(super) inlined: RefCell<BTreeSet<FunctionId>>,
     /// By the name of the module, type or trait, and then by their own name.
     members: HashMap<&'a str, HashMap<&'a str, Vec<FunctionId>>>,
+    /// By the whole path of the module or type. Many modules may have a `Repository`.
+    exact_members: HashMap<ItemPath, HashMap<&'a str, Vec<FunctionId>>>,
     methods: HashMap<(String, usize), Vec<FunctionId>>,
     macros: HashMap<&'a str, Vec<FunctionId>>,
     /// The traits that each type implements, and the supertraits of each trait.
@@ -23,6 +27,8 @@ pub(super) struct Index<'a> {
     handles: HashMap<String, Vec<FunctionId>>,
     /// The names of all crates and modules.
     modules: HashSet<&'a str>,
+    /// The names of all functions and aliases.
+    names: HashSet<&'a str>,
 }
 
 impl<'a> Index<'a> {
@@ -32,19 +38,21 @@ impl<'a> Index<'a> {
             types: HashMap::new(),
             inlined: RefCell::default(),
             members: HashMap::new(),
+            exact_members: HashMap::new(),
             methods: HashMap::new(),
             macros: HashMap::new(),
             traits: HashMap::new(),
             handles: HashMap::new(),
+            names: source.functions.iter().map(|function| &*function.name).chain(source.aliases()).collect(),
             modules: source.modules.iter().flat_map(|module| &module.path).map(String::as_str).collect(),
         };
-        for (id, function) in source.functions.iter().enumerate() {
-            index.add_function(id, function);
-        }
         for (id, module) in source.modules.iter().enumerate() {
             for item in &module.items {
                 index.add_item(id, item);
             }
+        }
+        for (id, function) in source.functions.iter().enumerate() {
+            index.add_function(id, function);
         }
         index
     }
@@ -58,6 +66,9 @@ impl<'a> Index<'a> {
         for parent in function.of_trait.iter().chain([parent]).collect::<BTreeSet<_>>() {
             self.members.entry(parent).or_default().entry(name).or_default().push(id);
         }
+        for parent in self.parents_of(function) {
+            self.exact_members.entry(parent).or_default().entry(name).or_default().push(id);
+        }
         if let Some(arity) = function.arity_as_method() {
             self.methods.entry((name.to_owned(), arity)).or_default().push(id);
         }
@@ -68,6 +79,20 @@ impl<'a> Index<'a> {
                 None => name.to_owned(),
             };
             self.handles.entry(handle).or_default().push(id);
+        }
+    }
+
+    /// The function's module or type. A default method has none, because its trait may have other
+    /// implementations.
+    fn parents_of(&self, function: &Function) -> Vec<ItemPath> {
+        match &function.self_type {
+            Some(syn::Type::Path(own)) => {
+                let mut types = self.source.resolve(function.module, &words(&own.path));
+                types.retain(|path| self.types.contains_key(path));
+                types
+            }
+            None if function.owner.is_none() => vec![function.path[..function.path.len() - 1].to_vec()],
+            _ => Vec::new(),
         }
     }
 
@@ -100,10 +125,20 @@ impl<'a> Index<'a> {
         &self.source.functions[id]
     }
 
+    /// Whether the name may mean one of the program's functions or handles. Most names do not, and need not be
+    /// resolved.
+    pub(super) fn has_name(&self, name: &str) -> bool {
+        self.names.contains(name) || self.handles.contains_key(name)
+    }
+
     /// The functions with this name in each module or type that is called `parent`. For a trait, these are all
     /// implementations.
     pub(super) fn members(&self, parent: &str, name: &str) -> &[FunctionId] {
         self.members.get(parent).and_then(|members| members.get(name)).map_or(&[], Vec::as_slice)
+    }
+
+    pub(super) fn exact_members(&self, parent: &[String], name: &str) -> &[FunctionId] {
+        self.exact_members.get(parent).and_then(|members| members.get(name)).map_or(&[], Vec::as_slice)
     }
 
     pub(super) fn methods(&self, name: &str, arity: usize) -> &[FunctionId] {

@@ -135,6 +135,10 @@ impl<'a> Scope<'a> {
         let mut paths = Paths::default();
         paths.visit_type(written);
         for path in paths.0 {
+            if is_standard(&path) {
+                types.push(path);
+                continue;
+            }
             let mut found = if path[0] == "Self" { self.own_types() } else { self.bounds_of(&path[0]) };
             found.extend(self.index.source.resolve(module, &path));
             for path in found {
@@ -238,6 +242,11 @@ impl<'a> Scope<'a> {
         }
         Types::new()
     }
+}
+
+/// The most frequent types, which need not be resolved.
+fn is_standard(path: &[String]) -> bool {
+    matches!(path, [name] if matches!(&**name, "Arc" | "Box" | "Option" | "String" | "Vec" | "bool" | "f64" | "i32" | "i64" | "str" | "u32" | "u64" | "usize"))
 }
 
 pub(super) fn has_type(types: &Types, fits: impl Fn(&str) -> bool) -> bool {

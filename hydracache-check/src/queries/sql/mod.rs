@@ -84,7 +84,14 @@ fn begins_statement(words: &[&str]) -> bool {
 
 fn read_whole(text: &str, words: &[&str], schema: &Schema) -> Reading {
     let reason = match parse(text, words) {
-        Ok(parsed) => return reads::read(&parsed, schema),
+        Ok(parsed) => {
+            let reading = reads::read(&parsed, schema);
+            let is_query = matches!(parsed, ast::Statement::Query(_) | ast::Statement::CreateView(_));
+            if is_query || !reading.statement.changes.is_empty() {
+                return reading;
+            }
+            "the SQL has an unusual target".to_owned()
+        }
         Err(reason) => reason,
     };
     let mut statement = fragment::read(words, 0, schema);

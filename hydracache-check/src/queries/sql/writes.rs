@@ -2,8 +2,8 @@
 
 use sqlparser::ast::{
     Assignment, AssignmentTarget, CascadeOption, Delete, FromTable, Insert, Merge, MergeAction, ObjectName,
-    OnConflict, OnConflictAction, OnInsert, SqliteOnConflict, Statement, TableObject, TableWithJoins,
-    Truncate, Update,
+    OnConflict, OnConflictAction, OnInsert, SqliteOnConflict, Statement, TableFactor, TableObject,
+    TableWithJoins, Truncate, Update,
 };
 
 use super::{lower, table_and_alias, unqualified};
@@ -118,7 +118,12 @@ fn of_truncate(truncate: &Truncate, schema: &Schema) -> Vec<Change> {
 
 fn tables_of(from: &TableWithJoins) -> Vec<(String, String)> {
     let joined = from.joins.iter().map(|join| &join.relation);
-    [&from.relation].into_iter().chain(joined).filter_map(table_and_alias).collect()
+    let factors = [&from.relation].into_iter().chain(joined);
+    // The parser takes the `top (1)` of `update top (1) users` for a table function.
+    factors
+        .filter(|factor| !matches!(factor, TableFactor::Table { args: Some(_), .. }))
+        .filter_map(table_and_alias)
+        .collect()
 }
 
 fn assigned(assignments: &[Assignment]) -> impl Iterator<Item = &ObjectName> {

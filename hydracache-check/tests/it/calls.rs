@@ -1,0 +1,90 @@
+//! Which function a call means. Each write has a covered caller, so only a call from `f` is reported.
+
+use crate::project::{Project, assert_cases, assert_contains, stale_in_club};
+
+const STORE: &str = r#"
+    mod store {
+        mod badges { pub fn wipe(db: Db) { query("delete from badges"); } }
+        pub mod sessions { pub fn wipe(db: Db) { query("delete from sessions"); } }
+        pub use self::badges::*;
+        pub use super::store::*;
+    }
+    struct Badges;
+    impl Badges { fn new() -> Self { Self } async fn execute(&self) { query("delete from badges"); } }
+    mod other {
+        pub struct Badges;
+        impl Badges { pub async fn execute(&self) { query("delete from sessions"); } }
+    }
+    trait Purge { fn purge(&self); }
+    impl Purge for Badges { fn purge(&self) { query("delete from badges"); } }
+    impl Purge for other::Badges { fn purge(&self) { query("delete from sessions"); } }
+    type Shared = Arc<dyn Purge>;
+    struct App<P> { badges: Arc<Badges>, shared: Shared, generic: P }
+    fn covered(one: Badges, two: other::Badges, any: &dyn Purge) {
+        store::wipe(db); store::sessions::wipe(db); one.execute(); two.execute(); any.purge();
+        cache.invalidate_tags(["sessions", "badges_of:1"]);
+    }
+"#;
+
+fn stale(code: &str) -> String {
+    stale_in_club(&format!("{STORE} {code}"))
+}
+
+#[test]
+fn a_path_is_followed_through_imports() {
+    let cases = [
+        ("fn f() { store::wipe(db); }", "f>page"),
+        ("fn f() { crate::store::sessions::wipe(db); }", "f>session"),
+        ("use store::wipe as erase; fn f() { erase(db); }", "f>page"),
+        ("use store::sessions::{self as s}; fn f() { s::wipe(db); }", "f>session"),
+        ("use store::*; fn f() { use store::sessions::wipe; wipe(db); }", "f>session"),
+        ("mod inner { use super::*; fn f() { store::wipe(db); } }", "f>page"),
+        ("fn f() { store::wipe(db, 2); disk::wipe(db); }", ""),
+        ("use a as b; use b as a; fn f() { a(db); }", ""),
+    ];
+    assert_cases(&cases, stale);
+}
+
+#[test]
+fn a_method_is_found_by_the_type_before_the_dot() {
+    let cases = [
+        ("fn f(it: &Badges) { it.execute().await; }", "f>page"),
+        ("fn f(it: &other::Badges) { it.execute().await; }", "f>session"),
+        ("fn f(State(app): State<App>) { app.badges.clone().execute().await; }", "f>page"),
+        ("fn f(App { badges, .. }: App) { badges.execute().await; }", "f>page"),
+        ("fn f() { let it = Arc::new(Badges::new()); it.execute().await; }", "f>page"),
+        ("fn f(context: &Context) { context.data::<Badges>()?.execute().await; }", "f>page"),
+        ("impl Badges { fn f(&self) { Self::execute(self).await; } }", "Badges::f>page"),
+        ("fn f() { sqlx::query(sql).bind(1).execute().await; }", ""),
+    ];
+    assert_cases(&cases, stale);
+}
+
+#[test]
+fn all_implementations_of_a_trait_method_count() {
+    let cases = [
+        ("fn f(app: App) { app.shared.purge(); }", "f>page f>session"),
+        ("fn f<P>(app: App<P>) where P: Purge { app.generic.purge(); }", "f>page f>session"),
+        ("fn f() { each(|it| it.purge()); }", "f>page f>session"),
+        ("fn f(it: Badges) { it.purge(); }", "f>page"),
+    ];
+    assert_cases(&cases, stale);
+}
+
+#[test]
+fn a_call_inside_a_macro_counts() {
+    let cases = [
+        ("fn f() { select! { biased; Ok(x) = store::wipe(db) => {} _ = stop => {} } }", "f>page"),
+        ("fn f() { select! { _ = tick => { store::wipe(db); } } }", "f>page"),
+        ("fn f(it: Badges) { try_join!(it.execute(), other)?; }", "f>page"),
+        (r#"fn f() { json!({ "count": store::wipe(db) }) }"#, "f>page"),
+        (r#"fn f() { info!("{}", store::wipe(db)); }"#, "f>page"),
+    ];
+    assert_cases(&cases, stale);
+}
+
+#[test]
+fn an_ambiguous_call_is_listed() {
+    let project = Project::with_code(&format!("{STORE} fn f() {{ each(|it| it.execute()); }}"));
+    assert_contains(&project.with_club().report().unwrap(), "not followed: the call of `execute` in f");
+}

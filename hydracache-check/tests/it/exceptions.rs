@@ -1,0 +1,69 @@
+//! What each exception allows, and the mistakes in exceptions.
+
+use crate::project::{Project, assert_contains, failures, pairs};
+
+#[test]
+fn an_exception_allows_only_its_subject() {
+    let project = Project::with_code(
+        r#"fn visit() { query("update users set visits = 1"); }
+        fn edit() { query("update users set visits = 1, name = 'a'"); }
+        fn wipe() { query("delete from users"); cache.invalidate_tag("user:1"); }"#,
+    );
+    let check = || project.with_club();
+    assert_eq!(pairs(check()), "visit>card edit>card edit>members wipe>session");
+    assert_eq!(pairs(check().allow_column("users.visits", "why")), "edit>card edit>members wipe>session");
+    assert_eq!(
+        pairs(check().allow_pair("edit", "club::card", "why")),
+        "visit>card edit>members wipe>session"
+    );
+    assert_eq!(pairs(check().allow_table("public.Users", "why")), "wipe>session");
+    assert_eq!(pairs(check().allow_read("card", "why")), "edit>members wipe>session");
+    assert_eq!(pairs(check().allow_write("crate::edit", "why")), "visit>card wipe>session");
+    assert_eq!(pairs(check().skip_path(project.path().join("app"), "why")), "");
+}
+
+#[test]
+fn an_exception_for_one_caller_hides_no_other() {
+    let project = Project::with_code(
+        r#"fn write(tx: Transaction) { query("delete from badges"); }
+        fn one() { write(tx); } fn two() { write(tx); } fn both() { one(); two(); }"#,
+    );
+    assert_eq!(pairs(project.with_club().allow_pair("one", "page", "why")), "two>page");
+    assert_eq!(pairs(project.with_club().allow_write("two", "why")), "one>page");
+    assert_eq!(pairs(project.with_club().allow_pair("write", "page", "why")), "");
+}
+
+#[test]
+fn each_wrong_exception_has_its_own_error() {
+    let project = Project::of(&[
+        ("app/lib.rs", r#"mod a { fn save() { query("delete from badges"); } } mod b { fn save() {} }"#),
+        ("docs/notes.txt", ""),
+    ]);
+    let check = || project.with_club();
+    for (wrong, error) in [
+        (
+            check().allow_write("ave", "why"),
+            "`.allow_write(\"ave\", ..)` has an unknown name: there is no function `ave`",
+        ),
+        (check().allow_pair("page", "a::save", "why"), "there is no cached function `a::save`"),
+        (check().allow_table("user", "why"), "there is no table `user`"),
+        (check().allow_column("users.age", "why"), "there is no column `users.age`"),
+        (check().allow_column("visits", "why"), "has no table\n  fix: write `table.column`"),
+        (
+            check().allow_write("save", "why"),
+            "has an ambiguous name: `save`\n  fix: write `a::save` or `b::save`",
+        ),
+        (check().allow_write("a::save", " "), "has no reason"),
+        (check().allow_write("b::save", "why"), "is not needed\n  fix: remove it"),
+        (check().allow_pair("a::save", "card", "why"), "is not needed"),
+        (check().allow_read("card", "why"), "is not needed"),
+        (check().allow_table("users", "why"), "is not needed"),
+        (check().allow_column("users.name", "why"), "is not needed"),
+        (check().allow_no_schema("why"), "is not needed"),
+        (project.alone().skip_path("docs", "why"), "is not needed"),
+        (project.alone().skip_path("gone", "why"), "has an unknown path"),
+        (check().directory("gone"), "`.directory(\"gone\")` cannot be read"),
+    ] {
+        assert_contains(&failures(wrong), error);
+    }
+}

@@ -1,0 +1,81 @@
+//! Which fix is printed, and for which function. The services in `tests/services` run the fixes.
+
+use crate::project::{Project, assert_cases, failures, stale_in_club};
+
+fn first_fix(code: &str) -> String {
+    let report = failures(Project::with_code(code).with_club());
+    let fix = report.lines().find_map(|line| line.strip_prefix("  fix: ")).unwrap_or_default();
+    fix.split(", which").next().unwrap_or_default().to_owned()
+}
+
+#[test]
+fn a_fix_has_an_id_only_if_the_changed_row_holds_it() {
+    let cases = [
+        (
+            r#"query("delete from sessions")"#,
+            r#"add `#[invalidates(tags = ["session:<the row's id>"])]` to `f`"#,
+        ),
+        (
+            r#"query("insert into users values (1)")"#,
+            r#"add `#[invalidates(tags = ["users_of:<the row's team_id>"])]` to `f`"#,
+        ),
+        (
+            r#"query("update badges set user_id = 2")"#,
+            r#"add `#[invalidates(tags = ["badges_of:<the row's old user_id>", "badges_of:<the row's new user_id>"])]` to `f`"#,
+        ),
+        (
+            r#"query("update users set team_id = 2"); cache.invalidate_tag("user:1")"#,
+            r#"add `#[invalidates(tags = ["users_of:<the row's new team_id>"])]` to `f`"#,
+        ),
+        (
+            r#"query("delete from users"); cache.invalidate_tag("user:1")"#,
+            r#"add `#[invalidates(tags = ["sessions"])]` to `f`"#,
+        ),
+        (
+            r#"query("delete from teams"); cache.invalidate_tag("team:1")"#,
+            "add `team:*` to the tags of `card`",
+        ),
+        // `card` is private, so `all(card)` would not compile.
+        (
+            r#"query("delete from teams")"#,
+            r#"add `teams:*` to the tags of `card`, and add `#[invalidates(tags = ["teams:*"])]` to `f`"#,
+        ),
+    ];
+    assert_cases(&cases, |body| first_fix(&format!("fn f() {{ {body}; }}")));
+}
+
+#[test]
+fn the_caller_that_commits_gets_the_fix() {
+    let cases = [
+        ("&mut Transaction<'_, Sqlite>", "commits>page"),
+        ("&mut Tx", "commits>page"),
+        ("&mut UnitOfWork", "commits>page"),
+        ("&mut SqliteConnection", "commits>page"),
+        ("impl SqliteExecutor<'_>", "commits>page"),
+        ("&SqlitePool", "write>page"),
+        ("&mut SqlxTransaction<'_, Sqlite>", "write>page"),
+    ];
+    assert_cases(&cases, |parameter| {
+        stale_in_club(&format!(
+            r#"type Tx = sqlx::Transaction<'static, Sqlite>;
+            struct UnitOfWork(Tx);
+            fn write(db: {parameter}) {{ query("delete from badges"); }}
+            fn between(db: {parameter}) {{ write(db); }}
+            fn commits() {{ between(&mut tx); tx.commit(); }}
+            fn handler() {{ commits(); }}"#
+        ))
+    });
+}
+
+#[test]
+fn a_db_cache_transaction_gets_the_tag() {
+    let fix = r#"call `work.invalidates_tag(Tag::entity("badges_of", <the row's user_id>))` in `f`"#;
+    let cases = [
+        (
+            r#"fn f() { let mut work = db.begin(&pool).await?; query("delete from badges"); work.commit(); }"#,
+            fix,
+        ),
+        (r#"fn f() { db.transaction(conn, |conn, work| query("delete from badges")); }"#, fix),
+    ];
+    assert_cases(&cases, first_fix);
+}

@@ -1,0 +1,13 @@
+//! Tests of `hydracache-check` that need no database driver.
+
+mod attributes;
+mod bad_input;
+mod calls;
+mod exceptions;
+mod fixes;
+mod layouts;
+mod programs;
+mod project;
+mod rules;
+mod schema;
+mod statements;

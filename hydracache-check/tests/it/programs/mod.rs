@@ -1,0 +1,13 @@
+//! Programs whose attributes are linked into this test. Each has its own tags.
+
+#![allow(dead_code, reason = "the check reads these functions, and nothing calls them")]
+
+mod club;
+mod computed;
+mod nested;
+mod shelf;
+
+/// Stands for a database driver.
+fn query<T: Default>(_sql: &str, _parameter: i64) -> T {
+    T::default()
+}

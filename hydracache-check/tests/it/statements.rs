@@ -1,0 +1,118 @@
+//! The tables and columns in a function's strings.
+
+use crate::project::{Project, assert_cases};
+
+fn of_body(body: &str) -> String {
+    Project::of(&[
+        ("schema.sql", "create table a (id int primary key, x int, y int); create table b (a_id int references a, z int)"),
+        ("queries/wipe.sql", "\u{feff}-- Don't keep any.\r\ndelete from b;\r\n"),
+        ("migrations/1.sql", "insert into b values (1, 1)"),
+        ("src/lib.rs", &format!(r#"const COLUMNS: &str = "x"; static WIPE: &str = "delete from b"; fn f() {{ {body}; }}"#)),
+    ])
+    .facts()
+}
+
+fn of_sql(sql: &str) -> String {
+    of_body(&format!("query({sql:?})"))
+}
+
+#[test]
+fn a_query_uses_the_columns_that_it_mentions() {
+    let cases = [
+        ("select count(*) from a", "reads a"),
+        ("select x from a order by y", "reads a, reads a.x, reads a.y"),
+        ("select b.* from a join b on a_id = id", "reads a, reads a.id, reads b, reads b.*, reads b.a_id"),
+        ("select (select z from b where z = x) from a", "reads a, reads a.x, reads b, reads b.z"),
+        ("with c as (select x from a) select * from c", "reads a, reads a.x"),
+        ("select x from a union select z from b", "reads a, reads a.x, reads b, reads b.z"),
+        ("select json_agg(t.*) from a t", "reads a, reads a.*"),
+        ("select 1 from (a natural join b)", "reads a, reads a.*, reads b, reads b.*"),
+    ];
+    assert_cases(&cases, of_sql);
+}
+
+#[test]
+fn the_writes_of_each_database_are_understood() {
+    let cases = [
+        ("update a set (x, y) = (1, 2)", "updates a.x, updates a.y"),
+        ("insert into a values (?) on duplicate key update x = 1", "inserts a, updates a.x"),
+        ("insert or replace into a values (?1)", "deletes a, inserts a"),
+        ("with gone as (delete from b returning z) update a set x = 1", "deletes b, updates a.x"),
+        ("update a join b t on t.a_id = a.id set t.z = 1", "updates b.z"),
+        ("delete t from a join b t on t.a_id = a.id", "deletes b"),
+        ("delete from a using b where a_id = id", "deletes a"),
+        ("merge into a using b on id = a_id when matched then delete", "deletes a"),
+        ("truncate a cascade", "deletes a, deletes b"),
+        ("copy a (x) from stdin", "inserts a"),
+        ("begin; delete from b; update a set x = ';--'; commit", "deletes b, updates a.x"),
+        ("call tidy()", "listed"),
+    ];
+    assert_cases(&cases, of_sql);
+}
+
+#[test]
+fn quotes_schemas_and_comments_change_nothing() {
+    for table in ["a", "A", "\"a\"", "`a`", "[a]", "public.a", "\"public\".\"A\"", "/* it's */ a -- b\r\n"] {
+        assert_eq!(of_sql(&format!("-- why\nUPDATE {table} SET x = 1")), "updates a.x", "{table}");
+        assert_eq!(of_sql(&format!("/* why */ update {table} set {{}}")), "updates a.*", "{table}");
+        assert_eq!(of_sql(&format!("select {{}} from {table}")), "reads a, reads a.*", "{table}");
+    }
+}
+
+#[test]
+fn sql_is_found_in_macros_constants_and_files() {
+    let cases = [
+        r#"sqlx::query!("delete from b where z = $1", z)"#,
+        r#"sqlx::query!("delete " + "from b")"#,
+        r#"query(concat!("delete ", "from b"))"#,
+        "query(WIPE)",
+        r#"query(&format!("{WIPE} where {} = 1", COLUMNS))"#,
+        r#"query(include_str!("../queries/wipe.sql"))"#,
+        r#"query_file!("queries/wipe.sql")"#,
+        r#"query(include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/queries/wipe.sql")))"#,
+    ];
+    assert_cases(&cases.map(|body| (body, "deletes b")), of_body);
+    assert_eq!(of_body(r#"query(format!("select {COLUMNS} from a"))"#), "reads a, reads a.x");
+    assert_eq!(of_body(r#"query_file!("missing.sql")"#), "listed");
+}
+
+#[test]
+fn a_fragment_has_all_columns_of_its_tables() {
+    let cases = [
+        (r#"let mut q = QueryBuilder::new("update a set x = 1"); more(&mut q)"#, "updates a.*"),
+        (r#"let mut q = String::from("update a set x = 1"); q += ", y = 2""#, "updates a.*"),
+        (r#"let mut q = "update a set x = 1".to_owned(); write!(q, ", y = {y}")"#, "updates a.*"),
+        (r#"let mut q = format!("update a set x = 1"); q = format!("{q}, y = 2")"#, "updates a.*"),
+        (r#"let mut q = String::new(); q.push_str("update a "); q.push_str("set x = 1")"#, "updates a.*"),
+        (r#"QueryBuilder::<Sqlite>::new("insert or ignore into main.a (x) ")"#, "inserts a"),
+        (
+            r#"QueryBuilder::new("insert into a ").push_values(v).push("on conflict do update")"#,
+            "inserts a, updates a.*",
+        ),
+        (
+            r#"let mut q = QueryBuilder::new("select x from a"); q.push(" join b")"#,
+            "reads a, reads a.*, reads b, reads b.*",
+        ),
+        (
+            r#"query(format!("select x from a, b order by {order}"))"#,
+            "reads a, reads a.*, reads b, reads b.*",
+        ),
+        (r#"query(format!("with c as ({c}) delete from b"))"#, "deletes b"),
+        (r#"query(format!("delete from {table}"))"#, "listed"),
+        (r#"query(format!("select x from {table}"))"#, "unknown read"),
+    ];
+    assert_cases(&cases, of_body);
+}
+
+#[test]
+fn messages_and_migrations_are_not_writes() {
+    let cases = [
+        r#"fail("Could not delete from a")"#,
+        r#"button("Update a")"#,
+        r#"warn!("delete from a failed")"#,
+        r#"result.context("delete from a")"#,
+        r#"query(include_str!("../migrations/1.sql"))"#,
+        r#"query("create trigger t after insert on a begin select 1; delete from b; end")"#,
+    ];
+    assert_cases(&cases.map(|body| (body, "")), of_body);
+}
