@@ -17,8 +17,9 @@ use crate::{release, workspace};
 use rustdoc::Features;
 
 /// The crates that programs depend on.
-const CRATES: [&str; 6] = [
+const CRATES: [&str; 7] = [
     "hydracache",
+    "hydracache-check",
     "hydracache-cluster",
     "hydracache-db",
     "hydracache-macros",

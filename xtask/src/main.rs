@@ -9,8 +9,10 @@ mod dependencies;
 mod examples;
 mod features;
 mod layers;
+mod libraries;
 mod licences;
 mod links;
+mod mistakes;
 mod package;
 mod platforms;
 mod prove;
@@ -52,6 +54,7 @@ fn run(task: Task) -> anyhow::Result<()> {
         Task::EarlierExamples { freeze: Some(commit), .. } => examples::freeze(&commit),
         Task::EarlierExamples { only, from_git, .. } => examples::run(from_git, &only.unwrap_or_default()),
         Task::Workloads { commit, record } => workloads::run(commit.as_deref(), record),
+        Task::Mistakes { only, record } => mistakes::run(&only.unwrap_or_default(), record),
         Task::Models => suite::run_models(),
         Task::LintModels => suite::models::lint(),
         Task::Prepare => suite::prepare(),

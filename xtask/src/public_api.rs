@@ -6,16 +6,21 @@ use anyhow::ensure;
 
 use crate::compatibility;
 
-/// Implementation details of the runtime. Replacing one of these crates must not break users.
+/// Implementation details of the runtime and the check. Replacing one of these crates must not break users.
 const HIDDEN_CRATES: &[&str] = &[
     "arrayvec",
+    "cargo_metadata",
     "event_listener",
     "foldhash",
     "hashbrown",
     "mini_moka",
+    "proc_macro2",
     "quick_cache",
     "smallvec",
     "smol_str",
+    "sqlparser",
+    "syn",
+    "walkdir",
 ];
 
 /// Reports every public item that names a hidden crate.

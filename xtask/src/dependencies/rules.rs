@@ -11,6 +11,8 @@ struct Row {
     optional: &'static [&'static str],
 }
 
+const CHECK: &str = "hydracache-check";
+
 const CLIENTS: &str = "hydracache-cluster/clients";
 
 const MEMOIZE: &str = "hydracache-runtime/memoize";
@@ -24,6 +26,9 @@ const TEST_FUNCTION: &str = "tests/function";
 
 const SYSTEM_TESTS: &str = "tests/system";
 
+/// Every crate below this directory has the same row.
+const SERVICES: &str = "tests/services/";
+
 const TRACES: &str = "examples/data";
 
 /// The crates whose tests may use other fixtures than the tools. Those of plain `cargo test` must stay light.
@@ -31,6 +36,8 @@ const USERS_OF_FIXTURES: &[(&str, &str)] = &[
     ("hydracache-runtime", TEST_FUNCTION),
     ("hydracache-cluster", TEST_FUNCTION),
     ("hydracache-db", SYSTEM_TESTS),
+    (CHECK, "hydracache"),
+    ("examples", CHECK),
     ("examples", SYSTEM_TESTS),
 ];
 
@@ -53,6 +60,7 @@ const TABLE: &[Row] = &[
         ours: &["hydracache", "hydracache-runtime", "hydracache-macros"],
         optional: &[],
     },
+    Row { folder: CHECK, ours: &["hydracache-runtime"], optional: &[] },
     Row { folder: "hydracache-cluster", ours: &["hydracache-runtime"], optional: &[CLIENTS] },
     Row { folder: CLIENTS, ours: &["hydracache-runtime"], optional: &[] },
     Row {
@@ -73,6 +81,11 @@ const TABLE: &[Row] = &[
         folder: SYSTEM_TESTS,
         ours: &["hydracache-db", "hydracache-runtime", TEST_TOOLS],
         optional: &["hydracache", "hydracache-cluster"],
+    },
+    Row {
+        folder: SERVICES,
+        ours: &["hydracache", "hydracache-db", CHECK, "tests/services/shop/store"],
+        optional: &[],
     },
     Row { folder: TRACES, ours: &[], optional: &[] },
     Row {
@@ -131,6 +144,7 @@ pub(crate) fn violations(workspace: &Workspace) -> Vec<Violation> {
                 runtime_manifest(member, &mut found);
                 tokio_without_sockets(member, &mut found);
             }
+            CHECK => without_drivers(member, &mut found),
             "hydracache" | CLIENTS => without_raft(member, &mut found),
             _ => {}
         }
@@ -143,7 +157,8 @@ pub(crate) fn violations(workspace: &Workspace) -> Vec<Violation> {
 
 /// Checks dependencies between crates of the workspace, including development dependencies.
 fn internal(member: &Member, found: &mut Vec<Violation>) {
-    let Some(row) = TABLE.iter().find(|row| row.folder == member.folder) else {
+    let listed_as = if member.folder.starts_with(SERVICES) { SERVICES } else { member.folder.as_str() };
+    let Some(row) = TABLE.iter().find(|row| row.folder == listed_as) else {
         let rule =
             "the crate is in no table: add it to xtask/src/dependencies/rules.rs and to ARCHITECTURE.md";
         found.push(violation(member, "(itself)", rule));
@@ -188,6 +203,14 @@ fn only_from(allowed: &[&str], member: &Member, found: &mut Vec<Violation>) {
 fn runtime_manifest(member: &Member, found: &mut Vec<Violation>) {
     for dependency in shipped(member).filter(|dependency| does_io(&dependency.name)) {
         let rule = "the runtime must not depend on a crate for databases, sockets or HTTP";
+        found.push(violation(member, &dependency.name, rule));
+    }
+}
+
+/// The check reads source code, so it works with any version of a driver. Plain `cargo test` runs its tests.
+fn without_drivers(member: &Member, found: &mut Vec<Violation>) {
+    for dependency in member.dependencies.iter().filter(|dependency| does_io(&dependency.name)) {
+        let rule = "the check must not depend on a driver; a test that needs one belongs in tests/services";
         found.push(violation(member, &dependency.name, rule));
     }
 }

@@ -179,3 +179,11 @@ fn a_violation_names_the_crate_the_dependency_and_the_rule() {
 fn the_real_workspace_keeps_the_rules() {
     check().unwrap();
 }
+
+#[test]
+fn the_check_needs_no_driver_and_no_library_needs_the_check() {
+    let check = "hydracache-check";
+    assert_eq!(broken(member(check, vec![development(outside("sqlx"))])), ["hydracache-check -> sqlx"]);
+    assert_eq!(broken(member("hydracache", vec![ours(check)])), ["hydracache -> hydracache-check"]);
+    assert_eq!(broken(member("tests/services/forum", vec![development(ours(check))])), [""; 0]);
+}

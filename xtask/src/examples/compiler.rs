@@ -4,12 +4,12 @@
 //! need other names, and each build and lint of the workspace would compile them.
 
 use std::path::Path;
-use std::process::{Command, Stdio};
+use std::process::Command;
 
 use anyhow::Context as _;
-use cargo_metadata::{Artifact, Message, NodeDep};
 
 use super::example::Example;
+use crate::libraries::{self, Libraries};
 use crate::workspace;
 
 const PACKAGE: &str = "hydracache-examples";
@@ -20,25 +20,12 @@ pub(super) struct Compiler {
 
 impl Compiler {
     /// Runs a cargo command that builds the dependencies of the examples.
-    pub(super) fn after(mut build: Command) -> anyhow::Result<Self> {
-        build.args(["--quiet", "--message-format=json-render-diagnostics"]).stderr(Stdio::inherit());
-        let messages = workspace::output(&mut build).context("cannot build the libraries")?;
+    pub(super) fn after(build: Command) -> anyhow::Result<Self> {
         let metadata = workspace::metadata()?;
-        let mut arguments = vec![format!("-Ldependency={}/debug/deps", metadata.target_directory)];
-        let mut artifacts = Vec::new();
-        for message in Message::parse_stream(messages.as_bytes()) {
-            match message? {
-                Message::CompilerArtifact(artifact) => artifacts.push(artifact),
-                Message::BuildScriptExecuted(script) => {
-                    arguments.extend(script.linked_paths.iter().map(|path| format!("-L{path}")));
-                }
-                _ => {}
-            }
-        }
-        let mut nodes = metadata.resolve.iter().flat_map(|resolve| &resolve.nodes);
-        let examples =
-            nodes.find(|node| metadata[&node.id].name == PACKAGE).context("there are no examples")?;
-        arguments.extend(examples.deps.iter().filter_map(|dependency| extern_flag(dependency, &artifacts)));
+        let libraries = Libraries::after(build, &metadata)?;
+        let dependencies = libraries::dependencies(&metadata, PACKAGE)?;
+        let mut arguments = libraries.search_flags.clone();
+        arguments.extend(dependencies.iter().filter_map(|dependency| libraries.extern_flag(dependency)));
         Ok(Self { arguments })
     }
 
@@ -52,16 +39,4 @@ impl Compiler {
         rustc.env("CARGO_PKG_NAME", PACKAGE).env("CARGO_PKG_VERSION", env!("CARGO_PKG_VERSION"));
         workspace::output(rustc.env("CARGO_CRATE_NAME", &example.name)).map(drop)
     }
-}
-
-/// Cargo may build a library again for macros and build scripts, which need fewer of its features.
-fn extern_flag(dependency: &NodeDep, artifacts: &[Artifact]) -> Option<String> {
-    let libraries =
-        artifacts.iter().filter(|artifact| artifact.package_id == dependency.pkg).filter_map(|artifact| {
-            Some((
-                artifact.features.len(),
-                artifact.filenames.iter().find(|file| file.extension() == Some("rlib"))?,
-            ))
-        });
-    Some(format!("--extern={}={}", dependency.name, libraries.max()?.1))
 }

@@ -25,6 +25,7 @@ pub(super) const PARTS: &[Part] = &[
     Part { needs_servers: true, ..part("tiers", TIERS) },
     Part { needs_servers: true, ..part("databases", DATABASES) },
     Part { needs_servers: true, ..part("drivers", DRIVERS) },
+    part("check", CHECK),
     part("upgrade", UPGRADE),
     Part { needs_servers: true, ..part("speed", SPEED) },
     part("benchmarks", BENCHMARKS),
@@ -138,6 +139,8 @@ const DRIVERS: &[Job] = &[
     Job::script("the newest drivers and the newest PostgreSQL", &[".ci/check-newest-drivers"]),
     Job::script("SeaORM 1.1, sqlx 0.8 and rusqlite", &[".ci/check-older-drivers"]),
 ];
+
+const CHECK: &[Job] = &[Job::xtask("planted mistakes, and the fixes that the check prints", &["mistakes"])];
 
 const UPGRADE: &[Job] = &[
     Job::xtask("rolling deploys from each release", &["upgrade"]).count("HYDRACACHE_UPGRADE_WRITES", 100),
