@@ -5,11 +5,13 @@
 //! | `effects.rs` | the result of this step |
 //! | `code/` | finds the strings, calls and manual invalidations in a body |
 //! | `sql/` | turns a string into uses and changes |
+//! | `orm/` | does the same for Diesel and SeaORM |
 //! | `views.rs`, `cascades.rs` | add what the schema implies |
 
 mod cascades;
 mod code;
 pub(crate) mod effects;
+mod orm;
 mod sql;
 mod views;
 
@@ -22,6 +24,7 @@ use crate::source::Source;
 /// The effects of each function, in the order of [`Source::functions`].
 pub(crate) fn read(source: &Source, schema: &mut Schema) -> Vec<Effects> {
     let mut effects = code::read(source, schema);
+    orm::read(source, schema, &mut effects);
 
     let views = Views::of(schema);
     let cascades = Cascades::of(schema);

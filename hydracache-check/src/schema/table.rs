@@ -30,7 +30,7 @@ pub(crate) struct Reference {
     pub(crate) on_update: Action,
 }
 
-#[derive(Clone, Copy, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Action {
     #[default]
     Nothing,

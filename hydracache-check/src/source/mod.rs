@@ -5,11 +5,13 @@
 //! | `layout.rs` | finds the files and the crates |
 //! | `files.rs` | parses the files, and gives each its module path |
 //! | `cfg.rs` | removes test code |
+//! | `expand/` | expands the program's own `macro_rules!` |
 //! | `items.rs` | splits a file into modules and functions |
 //! | `names.rs` | resolves a path through imports |
 //! | `syntax.rs` | small questions about syntax |
 
 mod cfg;
+mod expand;
 mod files;
 mod items;
 mod layout;
@@ -102,7 +104,8 @@ pub(crate) struct Function {
 
 impl Source {
     pub(crate) fn read(layout: &Layout) -> Self {
-        let parsed = files::parse(layout);
+        let mut parsed = files::parse(layout);
+        expand::expand(&mut parsed);
         let mut source = Self { unreadable: parsed.unreadable, ..Self::default() };
         for (place, syntax) in parsed.places.into_iter().zip(parsed.syntax) {
             source.add_file(place, syntax);

@@ -90,7 +90,7 @@ impl Source {
     }
 
     /// The modules that a module imports with `*`.
-    fn globs(&self, module: ModuleId) -> Vec<ItemPath> {
+    pub(crate) fn globs(&self, module: ModuleId) -> Vec<ItemPath> {
         if let Some(known) = self.resolved.globs.borrow().get(&module) {
             return known.clone();
         }
@@ -105,7 +105,14 @@ impl Source {
         all
     }
 
-    fn modules_at(&self, path: &[String]) -> &[ModuleId] {
+    /// Whether any module imports something from this crate.
+    pub(crate) fn imports_from(&self, name: &str) -> bool {
+        let scopes = self.modules.iter().map(|module| &module.scope);
+        let mut paths = scopes.flat_map(|scope| scope.imports.values().flatten().chain(&scope.globs));
+        paths.any(|path| path.first().is_some_and(|first| first == name))
+    }
+
+    pub(crate) fn modules_at(&self, path: &[String]) -> &[ModuleId] {
         self.modules_by_path.get(path).map_or(&[], Vec::as_slice)
     }
 

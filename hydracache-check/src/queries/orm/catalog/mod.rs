@@ -1,0 +1,175 @@
+//! The tables, types and functions that the program declares.
+
+pub(crate) mod attributes;
+mod functions;
+mod macros;
+mod types;
+
+use std::collections::{BTreeMap, HashMap};
+
+pub(crate) use self::functions::Callee;
+pub(crate) use self::types::{Scope, is_connection_type};
+use super::value::{Relation, TableId};
+use crate::queries::effects::Names;
+use crate::schema::{Reference, Schema};
+use crate::source::{FunctionId, ItemPath, ModuleId, Source, name_of};
+
+pub(crate) struct Catalog<'a> {
+    pub(crate) source: &'a Source,
+    pub(crate) has_diesel: bool,
+    pub(crate) has_sea: bool,
+    pub(crate) tables: Vec<Table>,
+    /// The constants that Diesel's `alias!` defines.
+    pub(crate) aliases: HashMap<ItemPath, TableId>,
+    /// The route of each type that implements SeaORM's `Linked`.
+    pub(crate) links: HashMap<ItemPath, Vec<Relation>>,
+    /// By the last word of their path.
+    table_index: HashMap<String, Vec<TableId>>,
+    statement_macros: Names,
+    /// Structs, enums and traits.
+    types: HashMap<ItemPath, (ModuleId, &'a syn::Item)>,
+    functions: HashMap<&'a str, Vec<Callee<'a>>>,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq)]
+pub(crate) enum Library {
+    #[default]
+    Diesel,
+    SeaOrm,
+    SeaQuery,
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct Table {
+    pub(crate) library: Library,
+    /// The module or enum that stands for the table.
+    pub(crate) path: ItemPath,
+    /// The SQL name.
+    pub(crate) name: String,
+    /// The SQL name for each Rust name.
+    pub(crate) columns: BTreeMap<String, String>,
+    pub(crate) key: Vec<String>,
+    pub(crate) foreign_keys: Vec<Relation>,
+    /// The variants of SeaORM's `Relation` enum.
+    pub(crate) relations: BTreeMap<String, Relation>,
+    /// The route to each entity that is `Related` to this one.
+    pub(crate) related: BTreeMap<TableId, Vec<Relation>>,
+    /// The fields that hold related rows.
+    pub(crate) nested_fields: Names,
+    /// The methods of its `ActiveModelBehavior`.
+    pub(crate) hooks: Vec<FunctionId>,
+    /// The columns that each of those methods sets.
+    pub(crate) hook_columns: BTreeMap<String, Names>,
+}
+
+impl<'a> Catalog<'a> {
+    pub(crate) fn new(source: &'a Source) -> Self {
+        let mut types = HashMap::new();
+        for (module, item) in items(source) {
+            let name = match item {
+                syn::Item::Struct(item) => &item.ident,
+                syn::Item::Enum(item) => &item.ident,
+                syn::Item::Trait(item) => &item.ident,
+                _ => continue,
+            };
+            types.insert(path_in(source, module, name_of(name)), (module, item));
+        }
+        Self {
+            source,
+            // The tables may be generated, or in another repository. Writes to them must still be listed.
+            has_diesel: source.imports_from("diesel") || source.imports_from("diesel_async"),
+            has_sea: source.imports_from("sea_orm"),
+            tables: Vec::new(),
+            aliases: HashMap::new(),
+            links: HashMap::new(),
+            table_index: HashMap::new(),
+            statement_macros: macros::statement_macros(source),
+            types,
+            functions: HashMap::new(),
+        }
+    }
+
+    pub(crate) fn add_table(&mut self, table: Table) {
+        self.has_diesel |= table.library == Library::Diesel;
+        self.has_sea |= table.library == Library::SeaOrm;
+        let word = table.path.last().cloned().unwrap_or_default();
+        self.table_index.entry(word).or_default().push(self.tables.len());
+        self.tables.push(table);
+    }
+
+    /// The table that `path` stands for.
+    pub(crate) fn table_at(&self, library: Library, path: &[String]) -> Option<TableId> {
+        let namesakes = self.table_index.get(path.last()?)?;
+        let mut namesakes = namesakes.iter().copied().filter(|&id| self.tables[id].library == library);
+        if let Some(exact) = namesakes.clone().find(|&id| self.tables[id].path == path) {
+            return Some(exact);
+        }
+        if !self.source.modules_at(path).is_empty() || self.types.contains_key(path) {
+            return None;
+        }
+        // `include!` or a `cfg` can give a table a path that the source does not show.
+        let first = namesakes.next()?;
+        namesakes.all(|other| self.tables[other].name == self.tables[first].name).then_some(first)
+    }
+
+    /// The Diesel table whose module, `dsl` module or `columns` module is `path`.
+    pub(crate) fn diesel_table_at(&self, path: &[String]) -> Option<TableId> {
+        let table = match path {
+            [table @ .., inner] if inner == "dsl" || inner == "columns" => {
+                self.table_at(Library::Diesel, table)
+            }
+            _ => None,
+        };
+        table.or_else(|| self.table_at(Library::Diesel, path))
+    }
+
+    pub(crate) fn struct_at(&self, path: &[String]) -> Option<(ModuleId, &'a syn::ItemStruct)> {
+        match self.types.get(path)? {
+            (module, syn::Item::Struct(item)) => Some((*module, item)),
+            _ => None,
+        }
+    }
+
+    /// The foreign keys between two tables, each as a relation that starts at `from`.
+    pub(crate) fn foreign_keys_between(&self, from: TableId, to: TableId) -> Vec<Relation> {
+        let outgoing = self.tables[from].foreign_keys.iter().filter(|key| key.to == to);
+        let incoming = self.tables[to].foreign_keys.iter().filter(|key| key.to == from);
+        outgoing.cloned().chain(incoming.map(Relation::reversed)).collect()
+    }
+
+    /// Adds the keys that the migrations do not declare.
+    pub(crate) fn complete(&self, schema: &mut Schema) {
+        for table in self.tables.iter().filter(|table| table.library != Library::SeaQuery) {
+            // Diesel's `joinable!` does not say what a delete does.
+            schema.knows_cascades |= table.library == Library::SeaOrm;
+            let known = schema.tables.entry(table.name.clone()).or_default();
+            known.columns.extend(table.columns.values().cloned());
+            if known.key.is_empty() {
+                known.key.clone_from(&table.key);
+            }
+            for key in &table.foreign_keys {
+                if known.references.iter().all(|reference| reference.columns != key.from_columns) {
+                    known.references.push(Reference {
+                        name: None,
+                        columns: key.from_columns.clone(),
+                        parent: self.tables[key.to].name.clone(),
+                        parent_columns: key.to_columns.clone(),
+                        on_delete: key.on_delete,
+                        on_update: key.on_update,
+                    });
+                }
+            }
+        }
+    }
+}
+
+pub(crate) fn items(source: &Source) -> impl Iterator<Item = (ModuleId, &syn::Item)> {
+    let modules = source.modules.iter().enumerate();
+    modules.flat_map(|(id, module)| module.items.iter().map(move |item| (id, item)))
+}
+
+pub(crate) fn path_in(source: &Source, module: ModuleId, name: String) -> ItemPath {
+    let mut path = source.modules[module].path.clone();
+    path.push(name);
+    path
+}

@@ -1,0 +1,194 @@
+//! The value that a declared type stands for.
+
+use syn::{GenericArgument, PathArguments, Type, TypeParamBound, WherePredicate};
+
+use super::{Catalog, Library};
+use crate::queries::effects::ALL;
+use crate::queries::orm::value::{ActiveModel, Column, Origin, Value};
+use crate::source::{Function, ItemPath, ModuleId, words};
+
+/// Where a name is looked up.
+#[derive(Clone, Copy)]
+pub(crate) struct Scope<'a> {
+    pub(crate) module: ModuleId,
+    self_type: Option<&'a Type>,
+    generics: [Option<&'a syn::Generics>; 2],
+}
+
+impl<'a> Scope<'a> {
+    pub(crate) fn of_module(module: ModuleId) -> Self {
+        Self { module, self_type: None, generics: [None, None] }
+    }
+
+    pub(crate) fn of_struct(module: ModuleId, item: &'a syn::ItemStruct) -> Self {
+        Self { module, self_type: None, generics: [Some(&item.generics), None] }
+    }
+
+    pub(crate) fn of_function(function: &'a Function) -> Self {
+        let own = function.signature.as_ref().map(|signature| &signature.generics);
+        Self {
+            module: function.module,
+            self_type: function.self_type.as_ref(),
+            generics: [own, Some(&function.outer_generics)],
+        }
+    }
+
+    /// The bounds of `name`, if it is a type parameter.
+    fn bounds_of(self, name: &str) -> Option<Vec<&'a TypeParamBound>> {
+        let generics = self.generics.into_iter().flatten();
+        let parameter =
+            generics.clone().flat_map(syn::Generics::type_params).find(|one| one.ident == name)?;
+        let mut bounds: Vec<_> = parameter.bounds.iter().collect();
+        for predicate in generics.flat_map(|one| &one.where_clause).flat_map(|clause| &clause.predicates) {
+            if let WherePredicate::Type(predicate) = predicate
+                && matches!(&predicate.bounded_ty, Type::Path(bounded) if bounded.path.is_ident(name))
+            {
+                bounds.extend(&predicate.bounds);
+            }
+        }
+        Some(bounds)
+    }
+}
+
+impl Catalog<'_> {
+    /// What `path` may mean, best first. It is empty if that depends on a type parameter.
+    pub(crate) fn resolve(&self, scope: Scope<'_>, path: &[String]) -> Vec<ItemPath> {
+        let Some((first, rest)) = path.split_first() else { return Vec::new() };
+        if first == "Self" {
+            let Some(Type::Path(own)) = scope.self_type else { return Vec::new() };
+            return self.resolve(Scope { self_type: None, ..scope }, &[&words(&own.path), rest].concat());
+        }
+        if scope.bounds_of(first).is_some() {
+            return Vec::new();
+        }
+        let mut candidates = self.source.resolve(scope.module, path);
+        // What a derive or `table!` defines in this module hides a glob import.
+        let module = self.source.modules[scope.module].path.as_slice();
+        if self.table_at(Library::SeaOrm, module).is_some() {
+            candidates.sort_by_key(|candidate| candidate.strip_prefix(module) != Some(path));
+        }
+        candidates
+    }
+
+    pub(crate) fn value_of_type(&self, scope: Scope<'_>, declared: &Type) -> Value {
+        match declared {
+            Type::Reference(syn::TypeReference { elem, .. })
+            | Type::Slice(syn::TypeSlice { elem, .. })
+            | Type::Array(syn::TypeArray { elem, .. })
+            | Type::Paren(syn::TypeParen { elem, .. })
+            | Type::Group(syn::TypeGroup { elem, .. }) => self.value_of_type(scope, elem),
+            Type::Tuple(tuple) => {
+                Value::Tuple(tuple.elems.iter().map(|part| self.value_of_type(scope, part)).collect())
+            }
+            Type::ImplTrait(syn::TypeImplTrait { bounds, .. })
+            | Type::TraitObject(syn::TypeTraitObject { bounds, .. }) => self.value_of_bounds(scope, bounds),
+            Type::Path(path) if path.qself.is_none() => self.value_of_path(scope, &path.path),
+            _ => Value::Unknown,
+        }
+    }
+
+    /// The value of the type `path`, without its type arguments.
+    pub(crate) fn value_of_name(&self, scope: Scope<'_>, path: &[String]) -> Value {
+        if let [name] = path
+            && let Some(bounds) = scope.bounds_of(name)
+        {
+            // Without the generics, because a bound may mention its own parameter.
+            return self.value_of_bounds(Scope::of_module(scope.module), bounds);
+        }
+        let candidates = self.resolve(scope, path);
+        if let Some(known) = candidates.iter().find_map(|candidate| self.type_at(candidate)) {
+            return known;
+        }
+        match candidates.first().and_then(|candidate| candidate.last()).map(String::as_str) {
+            None | Some("Entity" | "Model" | "ModelEx" | "ActiveModel" | "ActiveModelEx") => Value::Unknown,
+            Some(name) => Value::Foreign(name.to_owned()),
+        }
+    }
+
+    /// The type at an absolute path, if the program or one of its derives declares it.
+    pub(crate) fn type_at(&self, path: &[String]) -> Option<Value> {
+        let (name, module) = path.split_last()?;
+        if let Some(table) = self.table_at(Library::SeaOrm, module) {
+            let is_nested = name.ends_with("Ex");
+            match name.as_str() {
+                "Entity" => return Some(Value::Entity(table)),
+                "EntityLoader" => return Some(Value::Built(Some(table))),
+                "Model" | "ModelEx" => return Some(Value::Model { table, is_nested }),
+                "ActiveModel" | "ActiveModelEx" => {
+                    return Some(Value::Active(ActiveModel { table, origin: Origin::Elsewhere, is_nested }));
+                }
+                "Column" => return Some(Value::Columns(vec![Column { table, name: ALL.to_owned() }])),
+                _ => {}
+            }
+        }
+        if name == "table" || name == "BoxedQuery" {
+            return self.diesel_table_at(module).map(|table| Value::Built(Some(table)));
+        }
+        self.types.contains_key(path).then(|| Value::Own(path.to_vec()))
+    }
+
+    fn value_of_path(&self, scope: Scope<'_>, path: &syn::Path) -> Value {
+        let outer = self.value_of_name(scope, &words(path));
+        let Value::Foreign(name) = &outer else { return outer };
+        if is_connection_type(name) || name.ends_with("Map") {
+            return outer;
+        }
+        match first_argument(path).map(|content| self.value_of_type(scope, content)) {
+            Some(built @ Value::Built(_)) => built,
+            content if is_statement_type(name) => Value::Built(content.and_then(|content| content.entity())),
+            Some(content) => content,
+            None => outer,
+        }
+    }
+
+    fn value_of_bounds<'b>(
+        &self,
+        scope: Scope<'_>,
+        bounds: impl IntoIterator<Item = &'b TypeParamBound>,
+    ) -> Value {
+        for bound in bounds {
+            let TypeParamBound::Trait(bound) = bound else { continue };
+            let value = self.value_of_name(scope, &words(&bound.path));
+            let Value::Foreign(name) = &value else { return value };
+            if is_connection_type(name) {
+                return value;
+            }
+            if matches!(name.as_str(), "Future" | "Iterator" | "IntoIterator" | "Stream") {
+                return self.value_of_path(scope, &bound.path);
+            }
+        }
+        Value::Unknown
+    }
+}
+
+fn first_argument(path: &syn::Path) -> Option<&Type> {
+    let PathArguments::AngleBracketed(list) = &path.segments.last()?.arguments else { return None };
+    list.args.iter().find_map(|argument| match argument {
+        GenericArgument::Type(content) => Some(content),
+        GenericArgument::AssocType(content) => Some(&content.ty),
+        _ => None,
+    })
+}
+
+pub(crate) fn is_connection_type(name: &str) -> bool {
+    let endings = ["Connection", "Conn", "Transaction", "Executor", "Pool", "Database", "Db"];
+    endings.iter().any(|ending| name.trim_end_matches("Trait").ends_with(ending))
+}
+
+fn is_statement_type(name: &str) -> bool {
+    const NAMES: [&str; 12] = [
+        "Insert",
+        "InsertMany",
+        "TryInsert",
+        "UpdateOne",
+        "UpdateMany",
+        "DeleteOne",
+        "DeleteMany",
+        "Paginator",
+        "BoxedQuery",
+        "IntoBoxed",
+        "SqlQuery",
+        "BoxedSqlQuery",
+    ];
+    name.starts_with("Select") || name.ends_with("Statement") || NAMES.contains(&name)
+}

@@ -1,0 +1,183 @@
+//! A `SELECT` while the program builds it.
+
+use crate::queries::effects::{Names, all_columns};
+use crate::queries::orm::catalog::Catalog;
+use crate::queries::orm::value::{Equality, Operand, Relation, TableId, Value};
+use crate::schema::Schema;
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Query {
+    pub(crate) line: usize,
+    /// The main table comes first.
+    pub(crate) parts: Vec<Part>,
+    /// What running it returns.
+    pub(crate) row: Value,
+    /// Diesel's `on`, for the join that takes this query.
+    pub(crate) join_condition: Option<Value>,
+    /// Whether it lists the columns to select.
+    pub(crate) is_narrowed: bool,
+    /// Whether another query or a write has taken its place.
+    pub(crate) is_consumed: bool,
+}
+
+/// One table in a query.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Part {
+    pub(crate) table: TableId,
+    pub(crate) selects_all: bool,
+    /// The columns that the ORM adds, such as the keys of a join.
+    pub(crate) columns: Names,
+    pub(crate) selectors: Names,
+    /// Whether a new row cannot change the result.
+    pub(crate) by_key: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(crate) enum Join {
+    Inner,
+    Left,
+    Other,
+}
+
+impl Part {
+    pub(crate) fn whole(table: TableId) -> Self {
+        Self { table, selects_all: true, ..Self::default() }
+    }
+
+    pub(crate) fn unselected(table: TableId) -> Self {
+        Self { table, ..Self::default() }
+    }
+
+    /// A table whose rows other code has chosen.
+    pub(crate) fn given(table: TableId) -> Self {
+        Self { table, by_key: true, ..Self::default() }
+    }
+}
+
+impl Query {
+    pub(crate) fn main_table(&self) -> Option<TableId> {
+        self.parts.first().map(|part| part.table)
+    }
+
+    pub(crate) fn set_narrowed(&mut self, is_narrowed: bool) {
+        self.is_narrowed = is_narrowed;
+        for part in &mut self.parts {
+            part.selects_all = !is_narrowed;
+        }
+    }
+
+    pub(crate) fn find_by_key(&mut self, catalog: &Catalog<'_>, schema: &Schema) {
+        let Some(main) = self.parts.first_mut() else { return };
+        let table = &catalog.tables[main.table];
+        main.selectors.extend(table.key.iter().cloned());
+        main.by_key |= is_new_key(catalog, schema, main.table, &table.key);
+    }
+
+    pub(crate) fn filter(&mut self, condition: &Value, catalog: &Catalog<'_>, schema: &Schema) {
+        let Value::Equalities(equalities) = condition else { return };
+        for Equality { column, operand } in equalities {
+            let Some(part) = self.only_part(column.table) else { continue };
+            if *operand == Operand::Parameter {
+                part.selectors.insert(column.name.clone());
+            }
+            if matches!(operand, Operand::Parameter | Operand::Literal) {
+                part.by_key |= is_new_key(catalog, schema, column.table, std::slice::from_ref(&column.name));
+            }
+        }
+    }
+
+    /// After an `OR`, the earlier conditions no longer limit the rows.
+    pub(crate) fn widen(&mut self) {
+        for part in &mut self.parts {
+            part.columns.append(&mut part.selectors);
+            part.by_key = false;
+        }
+    }
+
+    /// Adds `joined`, which is the end of `relation`.
+    pub(crate) fn join(
+        &mut self,
+        relation: &Relation,
+        mut joined: Part,
+        join: Join,
+        catalog: &Catalog<'_>,
+        schema: &Schema,
+    ) {
+        let keys = JoinKeys::of(relation, catalog, schema);
+        // A new parent has no children yet. So it shows up only in an outer join that starts from it.
+        joined.by_key |= keys.ends_at_parent && join != Join::Other;
+        joined.columns.extend(keys.to_columns);
+        if let Some(start) = self.only_part(relation.from) {
+            start.by_key |= keys.starts_at_parent && join == Join::Inner;
+        }
+        if self.parts.iter().all(|part| part.table != relation.from) {
+            self.parts.push(Part::unselected(relation.from));
+        }
+        for start in self.parts.iter_mut().filter(|part| part.table == relation.from) {
+            start.columns.extend(keys.from_columns.iter().cloned());
+        }
+        self.parts.push(joined);
+    }
+
+    /// Makes this query cover `other`, which another branch has built.
+    pub(crate) fn cover(&mut self, other: Self) {
+        self.is_narrowed &= other.is_narrowed;
+        for (at, theirs) in other.parts.into_iter().enumerate() {
+            match self.parts.get_mut(at) {
+                Some(ours) if ours.table == theirs.table => {
+                    ours.selects_all |= theirs.selects_all;
+                    ours.by_key &= theirs.by_key;
+                    ours.columns.extend(theirs.columns);
+                    ours.columns.extend(ours.selectors.union(&theirs.selectors).cloned());
+                    ours.selectors.retain(|name| theirs.selectors.contains(name));
+                }
+                _ => self.parts.push(theirs),
+            }
+        }
+    }
+
+    /// `None` in a self-join, where a column could belong to either side.
+    fn only_part(&mut self, table: TableId) -> Option<&mut Part> {
+        let mut parts = self.parts.iter_mut().filter(|part| part.table == table);
+        let first = parts.next()?;
+        parts.next().is_none().then_some(first)
+    }
+}
+
+/// The columns that a join compares.
+#[derive(Default)]
+pub(crate) struct JoinKeys {
+    pub(crate) from_columns: Names,
+    pub(crate) to_columns: Names,
+    pub(crate) starts_at_parent: bool,
+    pub(crate) ends_at_parent: bool,
+}
+
+impl JoinKeys {
+    pub(crate) fn of(relation: &Relation, catalog: &Catalog<'_>, schema: &Schema) -> Self {
+        let candidates = if relation.from_columns.is_empty() {
+            catalog.foreign_keys_between(relation.from, relation.to)
+        } else {
+            vec![relation.clone()]
+        };
+        let has_condition = relation.has_condition || candidates.iter().any(|key| key.has_condition);
+        if has_condition || candidates.is_empty() {
+            return Self { from_columns: all_columns(), to_columns: all_columns(), ..Self::default() };
+        }
+        let starts_at_key =
+            candidates.iter().all(|key| is_new_key(catalog, schema, key.from, &key.from_columns));
+        let ends_at_key = candidates.iter().all(|key| is_new_key(catalog, schema, key.to, &key.to_columns));
+        Self {
+            from_columns: candidates.iter().flat_map(|key| key.from_columns.clone()).collect(),
+            to_columns: candidates.iter().flat_map(|key| key.to_columns.clone()).collect(),
+            // If two primary keys are compared, either row may be inserted last.
+            starts_at_parent: starts_at_key && !ends_at_key,
+            ends_at_parent: ends_at_key && !starts_at_key,
+        }
+    }
+}
+
+/// Whether `columns` is a primary key whose value is new with each row.
+fn is_new_key(catalog: &Catalog<'_>, schema: &Schema, table: TableId, columns: &[String]) -> bool {
+    matches!(columns, [only] if schema.key_of(&catalog.tables[table].name) == Some(only))
+}

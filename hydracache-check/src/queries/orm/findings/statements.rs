@@ -1,0 +1,93 @@
+//! Turns the findings into the statements that the comparison knows.
+
+use super::{Findings, Part, Verb, Write};
+use crate::queries::effects::{ALL, Change, Kind, Names, Statement, Use, all_columns};
+use crate::queries::orm::catalog::Catalog;
+use crate::queries::orm::value::{TableId, Value};
+
+impl Findings {
+    pub(crate) fn into_statements(mut self, catalog: &Catalog<'_>) -> Vec<Statement> {
+        self.queries.retain(|query| !query.is_consumed && !query.parts.is_empty());
+        self.add_loose_columns();
+        if self.has_unknown_columns && self.queries.is_empty() && self.writes.is_empty() {
+            self.unknown_read("the columns of an SQL fragment");
+        }
+
+        let mut statements = Vec::new();
+        for query in &self.queries {
+            let uses = query.parts.iter().map(|part| self.use_of(part, catalog)).collect();
+            statements.push(Statement { line: query.line, uses, ..Statement::default() });
+        }
+        for table in std::mem::take(&mut self.fragment_tables) {
+            let uses = vec![Use { table, columns: all_columns(), ..Use::default() }];
+            statements.push(Statement { line: self.line, uses, ..Statement::default() });
+        }
+        for write in std::mem::take(&mut self.writes) {
+            self.line = write.line;
+            let Some(table) = write.table else {
+                self.unknown_write("its table is unknown");
+                continue;
+            };
+            if let Some(kind) = self.kind_of(&write, table, catalog) {
+                let changes = vec![Change::new(&catalog.tables[table].name, kind)];
+                statements.push(Statement { line: write.line, changes, ..Statement::default() });
+            }
+        }
+        self.doubts.dedup();
+        for (line, doubt) in self.doubts {
+            statements.push(Statement { line, doubts: vec![doubt], ..Statement::default() });
+        }
+        statements
+    }
+
+    /// A helper may build only a condition or a selection. Its callers read those columns.
+    fn add_loose_columns(&mut self) {
+        for table in self.mentions.keys().copied().collect::<Vec<_>>() {
+            let is_read = self.queries.iter().flat_map(|query| &query.parts).any(|part| part.table == table);
+            let is_written = self.writes.iter().any(|write| write.table == Some(table));
+            if !is_read && !is_written {
+                self.query(vec![Part::given(table)], Value::Unknown);
+            }
+        }
+    }
+
+    fn use_of(&self, part: &Part, catalog: &Catalog<'_>) -> Use {
+        let mut columns = &part.columns | &part.selectors;
+        let mut filters = part.selectors.clone();
+        if let Some(mentions) = self.mentions.get(&part.table) {
+            columns.extend(mentions.columns.iter().cloned());
+            filters.extend(mentions.filters.iter().cloned());
+        }
+        if part.selects_all || self.has_unknown_columns {
+            columns.insert(ALL.to_owned());
+        }
+        let table = &catalog.tables[part.table];
+        filters.extend(table.columns.values().filter(|name| self.fragment_words.contains(*name)).cloned());
+        Use {
+            table: table.name.clone(),
+            chooses_rows: !filters.is_empty(),
+            columns,
+            filters,
+            by_key: part.by_key,
+            selectors: part.selectors.clone(),
+        }
+    }
+
+    fn kind_of(&self, write: &Write, table: TableId, catalog: &Catalog<'_>) -> Option<Kind> {
+        let columns: Names = match write.verb {
+            Verb::Insert => return Some(Kind::Insert),
+            Verb::Delete => return Some(Kind::Delete),
+            Verb::UpdateOnConflict if self.upserted.is_empty() => return None,
+            Verb::UpdateOnConflict => self.upserted.clone(),
+            Verb::Update if !write.is_run => all_columns(),
+            Verb::Update => write.columns.clone(),
+            Verb::UpdateModel => {
+                let assigned = self.assigned.get(&table).into_iter().flatten().chain(&write.columns);
+                assigned.filter(|name| !catalog.tables[table].key.contains(name)).cloned().collect()
+            }
+        };
+        // Nobody updates no column, so the check has missed them.
+        let are_known = !columns.is_empty() && !columns.contains(ALL);
+        Some(Kind::Update(if are_known { columns } else { all_columns() }))
+    }
+}

@@ -1,0 +1,101 @@
+//! Methods of `Option`, `Result`, lists, iterators and pools, which pass their content on.
+//!
+//! A method that is not listed here gives an unknown value, because it may return another table's row.
+
+use super::variables::with_type;
+use super::{Flow, Method};
+use crate::queries::orm::value::Value;
+
+const KEEPING: &[&str] = &[
+    "as_deref",
+    "as_mut",
+    "as_ref",
+    "as_slice",
+    "as_str",
+    "borrow",
+    "boxed",
+    "chunks",
+    "clone",
+    "cloned",
+    "collect",
+    "context",
+    "copied",
+    "drain",
+    "expect",
+    "filter",
+    "find",
+    "first",
+    "flatten",
+    "get",
+    "get_mut",
+    "get_ref",
+    "inspect",
+    "inspect_err",
+    "into_inner",
+    "into_iter",
+    "iter",
+    "iter_mut",
+    "last",
+    "map_err",
+    "next",
+    "ok",
+    "ok_or",
+    "ok_or_else",
+    "optional",
+    "pop",
+    "remove",
+    "rev",
+    "scope_boxed",
+    "skip",
+    "take",
+    "to_owned",
+    "to_vec",
+    "transpose",
+    "try_collect",
+    "try_next",
+    "unwrap",
+    "unwrap_or_default",
+    "with_context",
+    "wrap_err",
+];
+
+/// Whether the method's closure takes the receiver's content.
+pub(super) fn passes_content(name: &str) -> bool {
+    is_mapping(name)
+        || matches!(name, "for_each" | "try_for_each" | "inspect" | "filter" | "find" | "apply_if")
+}
+
+fn is_mapping(name: &str) -> bool {
+    matches!(name, "map" | "and_then" | "filter_map" | "flat_map" | "find_map")
+}
+
+impl Flow<'_> {
+    pub(super) fn adapter(&mut self, method: &Method<'_>) -> Option<Value> {
+        let receiver = method.receiver.clone();
+        Some(match (method.name, method.arguments) {
+            (name, [Value::Closure(result)])
+                if is_mapping(name) || matches!(name, "then" | "transaction" | "run" | "interact") =>
+            {
+                (**result).clone()
+            }
+            ("unwrap_or_else" | "or_else" | "apply_if", [.., Value::Closure(other)]) => {
+                self.either(receiver, (**other).clone())
+            }
+            ("unwrap_or" | "chain", [other]) => self.either(receiver, other.clone()),
+            ("then_some", [content]) => content.clone(),
+            ("enumerate", []) => Value::Tuple(vec![Value::Unknown, receiver]),
+            ("zip", [other]) => Value::Tuple(vec![receiver, other.clone()]),
+            ("len" | "is_empty" | "is_some" | "is_none", []) => Value::Unknown,
+            // What a map or another crate's container holds is unknown.
+            ("get" | "get_mut" | "remove" | "iter" | "into_iter" | "into_inner", _)
+                if matches!(receiver, Value::Foreign(_)) =>
+            {
+                Value::Unknown
+            }
+            (name, _) if KEEPING.contains(&name) => {
+                with_type(receiver, method.output.clone().unwrap_or_default())
+            }
+            _ => return None,
+        })
+    }
+}

@@ -1,0 +1,52 @@
+//! Turns the queries of Diesel and SeaORM into the same uses and changes as SQL strings.
+//!
+//! The `catalog` holds the program's tables and types. `flow` walks one function and gives each expression a
+//! `value`. It asks `diesel` and `sea` what a path or a call means, and they record that in `findings`.
+
+mod catalog;
+mod diesel;
+mod findings;
+mod flow;
+mod sea;
+mod value;
+
+use self::catalog::Catalog;
+use self::flow::Flow;
+use self::value::Value;
+use super::effects::{Effects, Transaction};
+use crate::schema::Schema;
+use crate::source::{FunctionKind, Source};
+
+/// Adds each function's ORM statements to `effects`, and the keys that the ORMs declare to `schema`.
+pub(super) fn read(source: &Source, schema: &mut Schema, effects: &mut [Effects]) {
+    let mut catalog = Catalog::new(source);
+    diesel::declare_tables(&mut catalog);
+    sea::declare_entities(&mut catalog);
+    if !catalog.has_diesel && !catalog.has_sea {
+        return;
+    }
+    catalog.index_functions();
+    sea::declare_relations(&mut catalog, schema);
+    sea::declare_hooks(&mut catalog, schema);
+    catalog.complete(schema);
+
+    let unexpanded = catalog.unexpanded_item_macros();
+    let has_strings: Vec<_> = effects.iter().map(|own| !own.statements.is_empty()).collect();
+    for (id, (function, own)) in source.functions.iter().zip(effects).enumerate() {
+        if function.is_migration() || diesel::is_declaration(function) || sea::is_declaration(function) {
+            continue;
+        }
+        let mut flow = Flow::new(&catalog, schema, function);
+        flow.has_sql_strings = has_strings[id] || own.callees.iter().any(|&callee| has_strings[callee]);
+        let result = flow.run();
+        // The fix belongs to the caller that runs the statement, or whose write runs the hook.
+        if matches!(result, Value::Write(_)) || sea::is_hook(function) {
+            own.transaction = Transaction::Unfinished;
+        }
+        if function.kind == FunctionKind::Macro && unexpanded.contains(&function.name) {
+            flow.findings.unknown_write("a call of this macro cannot be expanded");
+        }
+        own.callees.append(&mut flow.callees);
+        own.statements.extend(flow.findings.into_statements(&catalog));
+    }
+}

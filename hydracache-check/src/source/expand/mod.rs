@@ -1,0 +1,173 @@
+//! Replaces the calls of the program's own `macro_rules!` with their code.
+//!
+//! A call stays if its macro is ambiguous, if no rule matches, or if it exceeds a limit. Later steps then treat it as
+//! a use of everything in the macro's definition.
+
+mod definitions;
+mod matching;
+mod rules;
+mod transcription;
+
+use std::mem;
+
+use syn::parse::{Parse, ParseStream, Parser};
+use syn::visit_mut::{self, VisitMut};
+use syn::{Block, Expr, ImplItem, Item, Stmt, TraitItem};
+
+use self::definitions::Definitions;
+use self::transcription::Transcriber;
+use super::files::Parsed;
+use super::{FileId, cfg};
+
+const MAX_DEPTH: usize = 32;
+/// How many tokens one call may produce, including the calls inside it.
+const MAX_TOKENS: usize = 100_000;
+
+pub(super) fn expand(parsed: &mut Parsed) {
+    let definitions = Definitions::of(parsed);
+    if definitions.is_empty() {
+        return;
+    }
+    for (file, syntax) in parsed.syntax.iter_mut().enumerate() {
+        let mut expander = Expander { definitions: &definitions, file, depth: 0, budget: 0 };
+        expander.splice(&mut syntax.items);
+        cfg::remove_excluded(syntax);
+    }
+}
+
+struct Expander<'a> {
+    definitions: &'a Definitions,
+    file: FileId,
+    depth: usize,
+    /// The tokens that the outermost call has left.
+    budget: usize,
+}
+
+impl Expander<'_> {
+    fn splice<T: Node>(&mut self, nodes: &mut Vec<T>) {
+        for mut node in mem::take(nodes) {
+            match node.as_call().and_then(|call| self.code_of(call)) {
+                Some(code) => nodes.extend::<Vec<T>>(code),
+                None => {
+                    if node.as_call().is_none() {
+                        node.visit(self);
+                    }
+                    nodes.push(node);
+                }
+            }
+        }
+    }
+
+    fn code_of<T: Node>(&mut self, call: &syn::Macro) -> Option<Vec<T>> {
+        match self.depth {
+            0 => self.budget = MAX_TOKENS,
+            MAX_DEPTH => return None,
+            _ => {}
+        }
+        let definition = self.definitions.called_by(call, self.file)?;
+        let (rule, bindings) = definition
+            .rules
+            .iter()
+            .find_map(|rule| Some((rule, matching::bind(&rule.pattern, call.tokens.clone())?)))?;
+        let mut transcriber = Transcriber {
+            span: call.bang_token.span,
+            own_crate: self.definitions.crate_path(definition, self.file),
+            budget: &mut self.budget,
+        };
+        let mut code = T::parse_all.parse2(transcriber.transcribe(&rule.body, &bindings)?).ok()?;
+        self.depth += 1;
+        self.splice(&mut code);
+        self.depth -= 1;
+        Some(code)
+    }
+}
+
+impl VisitMut for Expander<'_> {
+    fn visit_item_mod_mut(&mut self, module: &mut syn::ItemMod) {
+        if let Some((_, items)) = &mut module.content {
+            self.splice(items);
+        }
+    }
+
+    fn visit_item_impl_mut(&mut self, block: &mut syn::ItemImpl) {
+        self.splice(&mut block.items);
+    }
+
+    fn visit_item_trait_mut(&mut self, block: &mut syn::ItemTrait) {
+        self.splice(&mut block.items);
+    }
+
+    fn visit_block_mut(&mut self, block: &mut Block) {
+        self.splice(&mut block.stmts);
+    }
+
+    fn visit_expr_mut(&mut self, expr: &mut Expr) {
+        let Expr::Macro(call) = expr else { return visit_mut::visit_expr_mut(self, expr) };
+        if let Some(Ok([Stmt::Expr(code, _)])) = self.code_of(&call.mac).map(<[Stmt; 1]>::try_from) {
+            *expr = code;
+        }
+    }
+}
+
+/// Syntax that stands in a list, where a macro call can produce any number of it.
+trait Node: Parse {
+    fn as_call(&self) -> Option<&syn::Macro>;
+
+    fn visit(&mut self, expander: &mut Expander<'_>);
+
+    fn parse_all(input: ParseStream<'_>) -> syn::Result<Vec<Self>> {
+        let mut nodes = Vec::new();
+        while !input.is_empty() {
+            nodes.push(input.parse()?);
+        }
+        Ok(nodes)
+    }
+}
+
+impl Node for Item {
+    fn as_call(&self) -> Option<&syn::Macro> {
+        if let Self::Macro(call) = self { Some(&call.mac) } else { None }
+    }
+
+    fn visit(&mut self, expander: &mut Expander<'_>) {
+        expander.visit_item_mut(self);
+    }
+}
+
+impl Node for ImplItem {
+    fn as_call(&self) -> Option<&syn::Macro> {
+        if let Self::Macro(call) = self { Some(&call.mac) } else { None }
+    }
+
+    fn visit(&mut self, expander: &mut Expander<'_>) {
+        expander.visit_impl_item_mut(self);
+    }
+}
+
+impl Node for TraitItem {
+    fn as_call(&self) -> Option<&syn::Macro> {
+        if let Self::Macro(call) = self { Some(&call.mac) } else { None }
+    }
+
+    fn visit(&mut self, expander: &mut Expander<'_>) {
+        expander.visit_trait_item_mut(self);
+    }
+}
+
+impl Node for Stmt {
+    fn as_call(&self) -> Option<&syn::Macro> {
+        match self {
+            Self::Macro(syn::StmtMacro { mac, .. })
+            | Self::Expr(Expr::Macro(syn::ExprMacro { mac, .. }), _) => Some(mac),
+            _ => None,
+        }
+    }
+
+    fn visit(&mut self, expander: &mut Expander<'_>) {
+        expander.visit_stmt_mut(self);
+    }
+
+    fn parse_all(input: ParseStream<'_>) -> syn::Result<Vec<Self>> {
+        Block::parse_within(input)
+    }
+}
