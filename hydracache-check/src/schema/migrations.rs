@@ -25,7 +25,12 @@ impl Schema {
         for file in layout.sql_files.iter().filter(|file| !is_down(&file.shown)) {
             match read_text(&file.path) {
                 Ok(text) => {
-                    scripts.push(Script { file: &file.shown, line: 1, text: up_part(text), is_string: false })
+                    scripts.push(Script {
+                        file: &file.shown,
+                        line: 1,
+                        text: up_part(text),
+                        is_string: false,
+                    });
                 }
                 Err(error) => schema.unreadable.push(Unreadable::file(file, &error)),
             }

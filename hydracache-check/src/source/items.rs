@@ -139,7 +139,7 @@ impl Source {
                     );
                 }
                 ImplItem::Const(item) => {
-                    self.define(module, &owner, Definition::constant(item.ident, [item.expr]))
+                    self.define(module, &owner, Definition::constant(item.ident, [item.expr]));
                 }
                 other => block.items.push(other),
             }

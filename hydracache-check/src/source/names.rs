@@ -15,10 +15,13 @@ pub(super) struct Scope {
     pub(super) globs: Vec<Vec<String>>,
 }
 
+/// A path as it is written in a module.
+type Mention = (ModuleId, Vec<String>);
+
 /// Earlier answers, because a module mentions the same paths many times.
 #[derive(Default)]
 pub(super) struct Resolved {
-    paths: RefCell<HashMap<(ModuleId, Vec<String>), Vec<ItemPath>>>,
+    paths: RefCell<HashMap<Mention, Vec<ItemPath>>>,
     globs: RefCell<HashMap<ModuleId, Vec<ItemPath>>>,
 }
 

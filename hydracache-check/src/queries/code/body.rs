@@ -170,10 +170,10 @@ impl Body<'_> {
             Expr::Try(result) => self.visit_used(&result.expr, Usage::Consumed),
             Expr::Binary(sum) if matches!(sum.op, BinOp::AddAssign(_)) => self.append(&sum.left, &sum.right),
             Expr::Reference(lent) if is_variable && lent.mutability.is_some() => {
-                self.append(expr, &lent.expr)
+                self.append(expr, &lent.expr);
             }
             Expr::Assign(new) if self.strings.built_by(&new.left, &self.scope).is_some() => {
-                self.append(&new.left, &new.right)
+                self.append(&new.left, &new.right);
             }
             Expr::Let(binding) => self.visit_binding(&binding.pat, &binding.expr),
             Expr::If(_) | Expr::While(_) => self.in_scope(|body| visit::visit_expr(body, expr)),

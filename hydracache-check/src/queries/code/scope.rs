@@ -41,7 +41,7 @@ impl<'a> Scope<'a> {
         for parameter in self.function.signature.iter().flat_map(|signature| &signature.inputs) {
             match parameter {
                 FnArg::Typed(typed) => {
-                    self.declare(&typed.pat, &self.types_in(self.function.module, &typed.ty))
+                    self.declare(&typed.pat, &self.types_in(self.function.module, &typed.ty));
                 }
                 FnArg::Receiver(_) => self.add_variable("self".to_owned(), self.own_types()),
             }
@@ -57,7 +57,7 @@ impl<'a> Scope<'a> {
             Pat::Tuple(syn::PatTuple { elems, .. })
             | Pat::TupleStruct(syn::PatTupleStruct { elems, .. })
             | Pat::Slice(syn::PatSlice { elems, .. }) => {
-                elems.iter().for_each(|part| self.declare(part, types))
+                elems.iter().for_each(|part| self.declare(part, types));
             }
             Pat::Struct(parts) => {
                 let outer = self.resolve(&words(&parts.path));
