@@ -11,26 +11,37 @@ use std::fs;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-/// One module of a service in each style. Each copy gets its own `NUMBER`.
-const STYLES: &[(&str, &str)] = &[("sqlx", include_str!("sqlx.txt"))];
+/// The name, the crate root and one module of a service in each style. Each copy of the module gets its own `NUMBER`.
+const STYLES: &[(&str, &str, &str)] = &[
+    ("sqlx", "", include_str!("sqlx.txt")),
+    ("Diesel", DIESEL_ROOT, include_str!("diesel.txt")),
+    ("SeaORM", SEA_ORM_ROOT, include_str!("sea_orm.txt")),
+];
+
+const DIESEL_ROOT: &str = "diesel::table! { accounts { id -> BigInt, total -> BigInt } }";
+const SEA_ORM_ROOT: &str = r#"pub mod account {
+    #[derive(DeriveEntityModel)]
+    #[sea_orm(table_name = "accounts")]
+    pub struct Model { #[sea_orm(primary_key)] pub id: i64, pub total: i64 }
+}"#;
 
 fn main() -> Result<(), Box<dyn Error>> {
     let mut sizes: Vec<usize> = std::env::args().filter_map(|argument| argument.parse().ok()).collect();
     if sizes.is_empty() {
         sizes = vec![50_000, 500_000];
     }
-    for (style, module) in STYLES {
+    for (style, root, module) in STYLES {
         for lines in &sizes {
             let service = tempfile::tempdir()?;
-            generate(service.path(), module, lines.div_ceil(module.lines().count()))?;
+            generate(service.path(), root, module, lines.div_ceil(module.lines().count()))?;
             println!("{style}, {lines} lines: {}", measure(service.path())?);
         }
     }
     Ok(())
 }
 
-fn generate(directory: &Path, module: &str, copies: usize) -> Result<(), Box<dyn Error>> {
-    let mut root = String::new();
+fn generate(directory: &Path, root: &str, module: &str, copies: usize) -> Result<(), Box<dyn Error>> {
+    let mut root = root.to_owned();
     let mut schema = "create table accounts (id integer primary key, total integer not null);\n".to_owned();
     for number in (0..copies).map(|number| number.to_string()) {
         writeln!(root, "pub mod orders_{number};")?;

@@ -6,6 +6,7 @@ mod calls;
 mod exceptions;
 mod fixes;
 mod layouts;
+mod orm;
 mod programs;
 mod project;
 mod rules;

@@ -1,0 +1,4 @@
+//! Diesel and SeaORM. `tests/orms` in the workspace compares the same rules with the real libraries.
+
+mod reports;
+mod tables;

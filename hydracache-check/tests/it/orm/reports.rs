@@ -1,0 +1,110 @@
+//! The reports for `programs/forum.rs` with each of the `stores/`.
+
+use hydracache_check::Queries;
+
+use crate::project::{Project, assert_contains, failures, pairs, program};
+
+const SQL: &str = include_str!("stores/sql.rs");
+const DIESEL: &str = include_str!("stores/diesel.rs");
+const SEA_ORM: &str = include_str!("stores/sea_orm.rs");
+
+/// The writes in the stores that make a value stale.
+const STALE: [&str; 5] = ["add_board", "add_topic", "rename_board", "move_topics", "delete_boards"];
+
+fn store(code: &str) -> Project {
+    Project::of(&[("store/lib.rs", code), ("schema.sql", include_str!("stores/schema.sql"))])
+}
+
+fn forum(store: &Project) -> Queries {
+    program("forum").directory(store.path())
+}
+
+fn only_new_writes(store: &Project) -> Queries {
+    STALE.iter().fold(forum(store), |check, write| check.allow_write(write, "another test covers it"))
+}
+
+#[test]
+fn an_orm_gets_the_same_report_as_its_sql() {
+    assert_eq!(
+        pairs(forum(&store(SQL))),
+        "add_board>menu add_topic>listing rename_board>headline move_topics>headline move_topics>listing \
+         delete_boards>headline delete_boards>listing delete_boards>menu"
+    );
+    for orm in [DIESEL, SEA_ORM] {
+        assert_eq!(failures(forum(&store(orm))), failures(forum(&store(SQL))));
+    }
+}
+
+#[test]
+fn an_orm_and_raw_sql_are_checked_as_one() {
+    let cases = [
+        (DIESEL, r#"fn f() { diesel::sql_query("update boards set open = false").execute(db()) }"#),
+        (SEA_ORM, r#"async fn f() { db().execute_unprepared("update boards set open = false").await }"#),
+        (SEA_ORM, r#"async fn f() { sqlx::query("update boards set open = false").execute(db()).await }"#),
+        (
+            SQL,
+            "table! { boards { open -> Bool } } fn f() { update(boards::table).set(boards::open.eq(false)).execute(db()) }",
+        ),
+    ];
+    for (reads, write) in cases {
+        assert_eq!(pairs(only_new_writes(&store(&format!("{reads}{write}")))), "f>menu", "{write}");
+    }
+}
+
+#[test]
+fn a_write_to_an_unknown_table_fails_until_it_is_allowed() {
+    let cases = [
+        (DIESEL, "fn purge<T>(table: T) {\n diesel::delete(table).execute(db()) }"),
+        (SEA_ORM, "async fn purge<E>() {\n E::delete_many().exec(db()).await }"),
+    ];
+    for (orm, write) in cases {
+        let store = store(&format!("{orm}{write}"));
+        let report = failures(only_new_writes(&store));
+        assert_contains(&report, &format!("store/lib.rs:{}: `purge`", orm.lines().count() + 2));
+        assert_contains(&report, "its table is unknown. None of its callers is checked");
+        assert_contains(&report, r#".allow_write("purge", "why")"#);
+        assert_eq!(failures(only_new_writes(&store).allow_write("purge", "its callers flush")), "");
+    }
+}
+
+#[test]
+fn an_unknown_read_is_listed_only_if_a_cached_function_calls_it() {
+    let code = format!("{SEA_ORM} async fn all_rows<E>() {{ E::find().all(db()).await }}");
+    let summary = only_new_writes(&store(&code)).report().unwrap();
+    assert!(!summary.contains("all_rows"), "{summary}");
+
+    let called = code.replace("let either", "all_rows::<Topic>().await; let either");
+    let summary = only_new_writes(&store(&called)).report().unwrap();
+    assert_contains(&summary, "not understood: all_rows (its table is unknown)");
+}
+
+#[test]
+fn entities_declare_cascades_but_diesel_tables_do_not() {
+    let entities = Project::of(&[("store/lib.rs", SEA_ORM)]);
+    assert_eq!(failures(forum(&entities)), failures(forum(&store(SEA_ORM))));
+    assert_contains(&failures(forum(&Project::of(&[("store/lib.rs", DIESEL)]))), "allow_no_schema");
+}
+
+#[test]
+fn a_key_filter_in_one_branch_does_not_hide_an_insert() {
+    let optional = "let mut query = boards::table.into_boxed(); if id > 0 { query = query.filter(boards::id.eq(id)); } query";
+    for (query, is_stale) in [(optional, true), ("boards::table.filter(boards::id.eq(id))", false)] {
+        let code =
+            DIESEL.replace("boards::table.filter(boards::id.eq(id)).or_filter(boards::open.eq(true))", query);
+        assert_eq!(pairs(forum(&store(&code))).contains("add_board>menu"), is_stale, "{query}");
+    }
+}
+
+#[test]
+fn a_hook_writes_for_the_function_that_saves_the_model() {
+    let code = format!(
+        "{SEA_ORM}
+        impl ActiveModelBehavior for topic::ActiveModel {{
+            async fn after_save<C>(model: topic::Model, db: &C, _: bool) {{
+                Board::update_many().col_expr(board::Column::Open, true.into()).exec(db).await
+            }}
+        }}
+        async fn view() {{ topic::ActiveModel {{ views: Set(1), ..Default::default() }}.update(db()).await }}"
+    );
+    assert_eq!(pairs(only_new_writes(&store(&code))), "view>menu");
+}
