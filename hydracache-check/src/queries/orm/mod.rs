@@ -46,7 +46,7 @@ pub(super) fn read(source: &Source, schema: &mut Schema, effects: &mut [Effects]
         if function.kind == FunctionKind::Macro && unexpanded.contains(&function.name) {
             flow.findings.unknown_write("a call of this macro cannot be expanded");
         }
-        own.callees.append(&mut flow.callees);
+        flow.callees.correct(own, source);
         own.statements.extend(flow.findings.into_statements(&catalog));
     }
 }

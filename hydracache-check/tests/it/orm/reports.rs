@@ -28,7 +28,7 @@ fn an_orm_gets_the_same_report_as_its_sql() {
     assert_eq!(
         pairs(forum(&store(SQL))),
         "add_board>menu add_topic>listing rename_board>headline move_topics>headline move_topics>listing \
-         delete_boards>headline delete_boards>listing delete_boards>menu"
+         delete_boards>headline delete_boards>headline delete_boards>listing delete_boards>menu"
     );
     for orm in [DIESEL, SEA_ORM] {
         assert_eq!(failures(forum(&store(orm))), failures(forum(&store(SQL))));
@@ -107,4 +107,34 @@ fn a_hook_writes_for_the_function_that_saves_the_model() {
         async fn view() {{ topic::ActiveModel {{ views: Set(1), ..Default::default() }}.update(db()).await }}"
     );
     assert_eq!(pairs(only_new_writes(&store(&code))), "view>menu");
+}
+
+#[test]
+fn an_orm_method_is_not_a_call_of_its_namesake() {
+    let code = format!(
+        "{SEA_ORM}
+        struct Moderator;
+        impl Moderator {{
+            async fn update(&self, open: bool) {{
+                Board::update_many().col_expr(board::Column::Open, open.into()).exec(db()).await
+            }}
+        }}
+        async fn close(moderator: Moderator) {{ moderator.update(false).await; cache.invalidate_tag(\"board_menu:1\"); }}
+        async fn view(old: topic::Model, moderator: Moderator) {{
+            let mut topic = old.into_active_model();
+            topic.views = Set(1);
+            topic.update(db()).await
+        }}"
+    );
+    assert_eq!(pairs(only_new_writes(&store(&code))), "");
+
+    let called = code.replace("let mut topic", "moderator.update(true).await; let mut topic");
+    assert_eq!(pairs(only_new_writes(&store(&called))), "view>menu");
+}
+
+#[test]
+fn an_extension_trait_adds_its_columns_to_a_query() {
+    let code = SEA_ORM.replace("Topic::find()", "Topic::find().popular()")
+        + "impl Scopes for Select<Topic> { fn popular(self) -> Self { self.filter(topic::Column::Views.gt(9)) } }";
+    assert_eq!(pairs(only_new_writes(&store(&code))), "reset_views>listing");
 }

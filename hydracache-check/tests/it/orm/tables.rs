@@ -10,12 +10,12 @@ use crate::project::assert_cases;
 
 #[test]
 fn diesel_queries_give_their_tables_and_columns() {
-    assert_comments("diesel");
+    assert_comments("with_diesel");
 }
 
 #[test]
 fn sea_orm_queries_give_their_tables_and_columns() {
-    assert_comments("sea_orm");
+    assert_comments("with_sea_orm");
 }
 
 #[test]

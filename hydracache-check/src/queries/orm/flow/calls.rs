@@ -49,6 +49,7 @@ impl Flow<'_> {
         self.move_to(syntax.paren_token.span.open());
         let candidates = self.catalog.resolve(self.scope, &path);
         let name = candidates.first().and_then(|candidate| candidate.last()).unwrap_or(written);
+        self.callees.others.insert(name.clone());
         let owner = self.owner(before);
         let call = Call { name, owner, arguments, candidates: &candidates };
 
@@ -107,7 +108,7 @@ impl Flow<'_> {
                     owner.entity().is_some() || diesel::row_table(self.catalog, owner).is_some()
                 })
             {
-                self.callees.insert(callee.id);
+                self.callees.certain.insert(callee.id);
             }
         }
         shared_result(&callees)
@@ -144,6 +145,7 @@ fn foreign_result(call: &Call<'_>) -> Value {
     let owner = if let Some(Value::Foreign(name)) = &call.owner { name.as_str() } else { "" };
     match (owner, call.name, call.arguments) {
         ("Box" | "Arc" | "Rc" | "String", "new" | "pin" | "from", [content]) => content.clone(),
+        ("", "join_all" | "try_join_all", [futures]) => futures.clone(),
         ("Vec" | "Default", "new" | "with_capacity" | "default", _) => Value::Nothing,
         (_, "spawn_blocking" | "block" | "block_in_place", [Value::Closure(result)]) => (**result).clone(),
         // sqlx has an `execute` too, and its strings are already read.

@@ -121,11 +121,12 @@ impl Flow<'_> {
         let Some(name) = candidates.first().and_then(|candidate| candidate.last()) else {
             return Value::Unknown;
         };
+        self.callees.others.insert(name.clone());
         let mut namesakes = self.catalog.functions_named(name).iter();
         if let Some(constant) =
             namesakes.find(|one| one.function.kind == FunctionKind::Constant && one.is_at(&candidates))
         {
-            self.callees.insert(constant.id);
+            self.callees.certain.insert(constant.id);
             return Value::Constant;
         }
         match candidates.iter().find_map(|candidate| self.catalog.type_at(candidate)) {

@@ -69,7 +69,10 @@ impl Method<'_> {
 fn is_connection_name(name: &str) -> bool {
     let name = name.to_lowercase();
     let last = name.rsplit('_').next().unwrap_or_default();
-    matches!(last, "db" | "database" | "conn" | "connection" | "tx" | "txn" | "transaction" | "pool")
+    matches!(
+        last,
+        "db" | "database" | "con" | "conn" | "connection" | "tx" | "trx" | "txn" | "transaction" | "pool"
+    )
 }
 
 #[derive(Default)]
@@ -134,23 +137,42 @@ impl Flow<'_> {
     }
 
     pub(super) fn apply(&mut self, method: &Method<'_>) -> Value {
-        let count = method.arguments.len() + 1;
-        if let Some(result) = self
-            .call_own(method.name, count, |callee| callee.belongs_to(&method.receiver) && callee.is_method())
-        {
-            self.findings.escape(&method.receiver);
-            self.hand_over(method.arguments);
-            return result;
+        let resolved = self
+            .own_method(method)
+            .or_else(|| diesel::method(self, method))
+            .or_else(|| sea::method(self, method));
+        let is_on_orm = matches!(method.receiver, Value::Query(_) | Value::Write(_))
+            || method.receiver.entity().is_some();
+        if resolved.is_some() && is_on_orm {
+            self.callees.resolved.insert(method.name.to_owned());
+        } else {
+            self.callees.others.insert(method.name.to_owned());
         }
-        diesel::method(self, method)
-            .or_else(|| sea::method(self, method))
+        resolved
             .or_else(|| self.adapter(method))
             .or_else(|| self.condition(method))
             .unwrap_or_else(|| self.unknown_method(method))
     }
 
+    fn own_method(&mut self, method: &Method<'_>) -> Option<Value> {
+        let count = method.arguments.len() + 1;
+        let result = self.call_own(method.name, count, |callee| {
+            callee.belongs_to(&method.receiver) && callee.is_method()
+        })?;
+        self.findings.escape(&method.receiver);
+        self.hand_over(method.arguments);
+        Some(result)
+    }
+
     fn unknown_method(&mut self, method: &Method<'_>) -> Value {
         self.findings.escape(&method.receiver);
+        if method.receiver.is_statement() {
+            // The program may extend the builder with a trait.
+            let namesakes = self.catalog.functions_named(method.name).iter();
+            self.callees
+                .certain
+                .extend(namesakes.filter(|one| matches!(one.owner, Some(Value::Built(_)))).map(|one| one.id));
+        }
         match &method.receiver {
             // Most methods of a builder return the builder.
             Value::Query(_)

@@ -1,6 +1,7 @@
 //! Follows rows and queries through one function.
 
 mod adapters;
+mod callees;
 mod calls;
 mod conditions;
 mod expressions;
@@ -9,18 +10,17 @@ mod methods;
 mod raw_sql;
 mod variables;
 
-use std::collections::BTreeSet;
-
 use syn::visit::Visit;
 use syn::{FnArg, Stmt};
 
+use self::callees::Callees;
 pub(crate) use self::calls::Call;
 pub(crate) use self::methods::{Connection, Method, Usage};
 use super::catalog::{Catalog, Scope};
 use super::findings::Findings;
 use super::value::Value;
 use crate::schema::Schema;
-use crate::source::{Function, FunctionId};
+use crate::source::Function;
 
 /// Limits how deep structs are followed into the structs that they embed.
 const MAX_SCOPES: usize = 8;
@@ -30,8 +30,7 @@ pub(crate) struct Flow<'a> {
     pub(crate) schema: &'a Schema,
     pub(crate) scope: Scope<'a>,
     pub(crate) findings: Findings,
-    /// The functions that it certainly calls.
-    pub(crate) callees: BTreeSet<FunctionId>,
+    pub(crate) callees: Callees,
     /// Whether the function, or one that it calls, has SQL in a string.
     pub(crate) has_sql_strings: bool,
     function: &'a Function,
@@ -58,7 +57,7 @@ impl<'a> Flow<'a> {
             schema,
             scope: Scope::of_function(function),
             findings,
-            callees: BTreeSet::new(),
+            callees: Callees::default(),
             has_sql_strings: false,
             function,
             variables: Vec::new(),

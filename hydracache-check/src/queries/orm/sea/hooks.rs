@@ -37,7 +37,7 @@ pub(super) fn run(flow: &mut Flow<'_>, table: TableId, event: &str) {
     for &hook in &catalog.tables[table].hooks {
         let name = &catalog.source.functions[hook].name;
         if name.ends_with(event) {
-            flow.callees.insert(hook);
+            flow.callees.certain.insert(hook);
             for column in catalog.tables[table].hook_columns.get(name).into_iter().flatten() {
                 flow.findings.assign(table, column);
             }

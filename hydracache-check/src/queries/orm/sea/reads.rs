@@ -89,7 +89,8 @@ pub(super) fn method(flow: &mut Flow<'_>, method: &Method<'_>) -> Option<Value> 
         }
         (
             _,
-            "column" | "columns" | "column_as" | "expr" | "exprs" | "expr_as" | "order_by" | "group_by",
+            "column" | "columns" | "column_as" | "select_column" | "select_column_as" | "expr" | "exprs"
+            | "expr_as" | "order_by" | "group_by",
             [selected, ..],
         ) if is_statement => {
             flow.findings.has_unknown_columns |= !unqualified(selected).has_known_columns();

@@ -23,9 +23,8 @@ pub(super) fn call(flow: &mut Flow<'_>, call: &Call<'_>) -> Option<Value> {
             Value::Write(flow.findings.write(None, Verb::Delete))
         }
         // These change the schema, and no rows.
-        ("Table" | "Index" | "ForeignKey", "create" | "alter" | "drop", []) | ("Schema", "new", [_]) => {
-            Value::Built(None)
-        }
+        ("Table" | "Index" | "ForeignKey" | "Type", "create" | "alter" | "drop", [])
+        | ("Schema", "new", [_]) => Value::Built(None),
         ("Statement", "from_string" | "from_sql_and_values", [_, sql, ..]) => flow.raw_statement(sql),
         ("OnConflict", ..) => Value::OnConflict,
         ("Condition" | "Cond", "all", []) => Value::Equalities(Vec::new()),

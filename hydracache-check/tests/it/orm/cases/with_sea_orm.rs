@@ -200,6 +200,12 @@ async fn plants_of<M: ModelTrait>(db: &Db, row: M) -> Result<Plants> { row.find_
 // => ?read
 async fn all_of<E: EntityTrait>(db: &Db) -> Result<Rows> { E::find().all(db).await }
 
+// => D:labels R:labels
+async fn peel(db: &Db, ids: Vec<i32>) {
+    let found = try_join_all(ids.into_iter().map(|id| label::Entity::find_by_id(id).one(db))).await?;
+    for one in found.into_iter().flatten() { one.delete(db).await?; }
+}
+
 // => I:beds U:beds(name)
 async fn duplicate(db: &Db, old: bed::Model) -> Result<bed::ActiveModel> {
     bed::ActiveModel { id: NotSet, name: Set(String::new()), ..old.into() }.save(db).await

@@ -112,7 +112,7 @@ fn shelve(c: &mut Db) -> QueryResult<usize> {
     other_crate::archive(books::table).execute(c)
 }
 
-// => R:books ?write
+// => R:books ?read ?write
 fn hide(c: &mut Db, id: i32) -> QueryResult<usize> { books::table.find(id).soft_delete().execute(c) }
 
 // =>

@@ -1,0 +1,25 @@
+//! Corrects the call graph, which does not know the types of queries and rows.
+
+use std::collections::BTreeSet;
+
+use crate::queries::effects::{Effects, Names};
+use crate::source::{FunctionId, Source};
+
+#[derive(Default)]
+pub(crate) struct Callees {
+    pub(crate) certain: BTreeSet<FunctionId>,
+    /// The names of the resolved calls on queries and rows.
+    pub(super) resolved: Names,
+    /// The names in all other calls and paths.
+    pub(super) others: Names,
+}
+
+impl Callees {
+    /// By its name alone, `model.update(db)` looks like a call of a repository's `update`.
+    pub(crate) fn correct(self, effects: &mut Effects, source: &Source) {
+        let only_resolved = &self.resolved - &self.others;
+        effects.callees.retain(|&callee| !only_resolved.contains(&source.functions[callee].name));
+        effects.ambiguous.retain(|(name, _)| !only_resolved.contains(name));
+        effects.callees.extend(self.certain);
+    }
+}
