@@ -26,8 +26,8 @@ pub fn queries() -> Queries {
 /// Each exception takes a reason, for the next reader. Prefer [`allow_pair`](Self::allow_pair) and
 /// [`allow_column`](Self::allow_column), because the wider ones also hide future mistakes.
 ///
-/// A function is named by the end of its path: `save`, `Teams::save` or `club::Teams::save`. The test fails if
-/// a name is unknown or ambiguous, if an exception is not needed, or if its reason is empty.
+/// A function is named by the end of its path: `save`, `Teams::save` or `club::Teams::save`. The test fails
+/// if a name is unknown or ambiguous, if an exception is not needed, or if its reason is empty.
 ///
 /// ```no_run
 /// hydracache_check::queries()
@@ -111,8 +111,8 @@ impl Queries {
     ///
     /// # Panics
     ///
-    /// With the report, if a write leaves a read stale, if [doubt](crate#doubt) remains, or if an exception is
-    /// wrong.
+    /// With the report, if a write leaves a read stale, if [doubt](crate#doubt) remains, or if an exception
+    /// is wrong.
     #[track_caller]
     pub fn run(self) {
         match self.report() {

@@ -1,4 +1,5 @@
-//! What a function does to the database and the cache. Tables and columns are in lower case, without a schema.
+//! What a function does to the database and the cache. Tables and columns are in lower case, without a
+//! schema.
 
 use std::collections::BTreeSet;
 

@@ -6,8 +6,8 @@
 use std::collections::{HashMap, HashSet};
 use std::path::{Path, PathBuf};
 
-use super::items::visible_in;
 use super::layout::canonical;
+use super::syntax::visible_in;
 use super::{File, ItemPath, Layout, Unreadable, cfg, line_of, name_of, read_text};
 
 #[derive(Default)]

@@ -6,9 +6,10 @@ use syn::visit_mut::{self, VisitMut};
 use syn::{Attribute, Block, Expr, Ident, ImplItem, Item, Signature, Stmt, TraitItem, Type, Visibility};
 
 use super::files::Place;
+use super::syntax::visible_in;
 use super::{
     Function, FunctionKind, ItemPath, Module, ModuleId, Source, cfg, last_word, line_of, macro_contents,
-    name_of, strings_in, words,
+    name_of, strings_in,
 };
 
 /// The `impl` block or the trait around a function.
@@ -218,17 +219,6 @@ impl Source {
             body: definition.body,
         });
     }
-}
-
-/// The module within which code can refer to an item of `module`. Empty if all code can.
-pub(super) fn visible_in(visibility: &Visibility, module: &[String], of_module: &[String]) -> ItemPath {
-    let length = match visibility {
-        Visibility::Public(_) => 0,
-        Visibility::Restricted(to) if to.path.is_ident("super") => module.len() - 1,
-        Visibility::Restricted(to) if words(&to.path)[0] == "crate" => to.path.segments.len(),
-        _ => module.len(),
-    };
-    module.iter().take(length.max(of_module.len())).cloned().collect()
 }
 
 fn name_of_type(of: &Type) -> String {

@@ -4,7 +4,7 @@ use proc_macro2::{Span, TokenStream, TokenTree};
 use syn::parse::discouraged::Speculative;
 use syn::parse::{ParseStream, Parser};
 use syn::punctuated::Punctuated;
-use syn::{Block, Expr, Stmt, Token};
+use syn::{Block, Expr, Stmt, Token, Visibility};
 
 /// The identifier without `r#`.
 pub(crate) fn name_of(identifier: &syn::Ident) -> String {
@@ -88,4 +88,15 @@ fn add_expressions(input: ParseStream, code: &mut Vec<Stmt>, unread: &mut TokenS
         }
     }
     Ok(())
+}
+
+/// The module within which code can refer to an item of `module`. Empty if all code can.
+pub(super) fn visible_in(visibility: &Visibility, module: &[String], of_module: &[String]) -> Vec<String> {
+    let length = match visibility {
+        Visibility::Public(_) => 0,
+        Visibility::Restricted(to) if to.path.is_ident("super") => module.len() - 1,
+        Visibility::Restricted(to) if words(&to.path)[0] == "crate" => to.path.segments.len(),
+        _ => module.len(),
+    };
+    module.iter().take(length.max(of_module.len())).cloned().collect()
 }

@@ -125,7 +125,8 @@ impl Scope<'_> {
         })
     }
 
-    /// For a receiver whose type is unknown, or may get the method through `Deref` or a blanket implementation.
+    /// For a receiver whose type is unknown, or may get the method through `Deref` or a blanket
+    /// implementation.
     pub(super) fn methods_by_name(
         &self,
         call: &ExprMethodCall,

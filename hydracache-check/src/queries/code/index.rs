@@ -125,14 +125,14 @@ impl<'a> Index<'a> {
         &self.source.functions[id]
     }
 
-    /// Whether the name may mean one of the program's functions or handles. Most names do not, and need not be
-    /// resolved.
+    /// Whether the name may mean one of the program's functions or handles. Most names do not, and need not
+    /// be resolved.
     pub(super) fn has_name(&self, name: &str) -> bool {
         self.names.contains(name) || self.handles.contains_key(name)
     }
 
-    /// The functions with this name in each module or type that is called `parent`. For a trait, these are all
-    /// implementations.
+    /// The functions with this name in each module or type that is called `parent`. For a trait, these are
+    /// all implementations.
     pub(super) fn members(&self, parent: &str, name: &str) -> &[FunctionId] {
         self.members.get(parent).and_then(|members| members.get(name)).map_or(&[], Vec::as_slice)
     }

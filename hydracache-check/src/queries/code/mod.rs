@@ -3,7 +3,8 @@
 //! | file | job |
 //! |---|---|
 //! | `index.rs` | looks up functions and types |
-//! | `scope.rs` | the variables of one function, and the declared types of its expressions |
+//! | `scope.rs` | the variables of one function, and their declared types |
+//! | `expressions.rs` | the type of an expression |
 //! | `calls.rs` | which functions a call means |
 //! | `text.rs` | the value of a string expression |
 //! | `strings.rs` | collects a body's strings, and joins the pieces of a builder |
@@ -13,6 +14,7 @@
 
 mod body;
 mod calls;
+mod expressions;
 mod index;
 mod manual;
 mod scope;

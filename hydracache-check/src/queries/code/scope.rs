@@ -1,14 +1,14 @@
-//! The variables of one function, and the declared types of its expressions.
+//! The variables of one function, and their declared types.
 
 use syn::visit::{self, Visit};
 use syn::{Expr, FnArg, Item, Member, Pat, ReturnType, Type};
 
-use super::calls::Callees;
 use super::index::Index;
 use crate::queries::effects::Invalidation;
-use crate::source::{Function, FunctionId, ItemPath, ModuleId, last_word, name_of, words};
+use crate::source::{Function, ItemPath, ModuleId, name_of, words};
 
-/// Each type and trait that a type mentions: `Arc<dyn Store>` gives `Arc` and `Store`. Empty if it is unknown.
+/// Each type and trait that a type mentions: `Arc<dyn Store>` gives `Arc` and `Store`. Empty if it is
+/// unknown.
 pub(super) type Types = Vec<ItemPath>;
 
 #[derive(Default)]
@@ -131,7 +131,7 @@ impl<'a> Scope<'a> {
         types
     }
 
-    fn add_types(&self, module: ModuleId, written: &Type, types: &mut Types) {
+    pub(super) fn add_types(&self, module: ModuleId, written: &Type, types: &mut Types) {
         let mut paths = Paths::default();
         paths.visit_type(written);
         for path in paths.0 {
@@ -154,69 +154,6 @@ impl<'a> Scope<'a> {
         }
     }
 
-    pub(super) fn types_of(&self, expr: &Expr) -> Types {
-        match expr {
-            Expr::Await(syn::ExprAwait { base: inner, .. })
-            | Expr::Try(syn::ExprTry { expr: inner, .. })
-            | Expr::Paren(syn::ExprParen { expr: inner, .. })
-            | Expr::Group(syn::ExprGroup { expr: inner, .. })
-            | Expr::Unary(syn::ExprUnary { expr: inner, .. })
-            | Expr::Index(syn::ExprIndex { expr: inner, .. })
-            | Expr::Reference(syn::ExprReference { expr: inner, .. }) => self.types_of(inner),
-            Expr::Field(field) => self.types_of_field(&self.types_of(&field.base), &field.member),
-            Expr::Struct(literal) => self.resolve(&words(&literal.path)),
-            Expr::Macro(call) if self.index.macros(&last_word(&call.mac.path)).is_empty() => {
-                vec![words(&call.mac.path)]
-            }
-            Expr::Path(path) => match self.variable(expr) {
-                Some(variable) => variable.types.clone(),
-                None if self.functions_at(&words(&path.path), None).is_empty() => {
-                    self.resolve(&words(&path.path))
-                }
-                None => Types::new(),
-            },
-            Expr::Call(call) => self.types_of_call(call),
-            Expr::MethodCall(call) => self.types_of_method_call(call),
-            _ => Types::new(),
-        }
-    }
-
-    fn types_of_call(&self, call: &syn::ExprCall) -> Types {
-        let (Expr::Path(callee), None) = (&*call.func, self.variable(&call.func)) else {
-            return Types::new();
-        };
-        let path = words(&callee.path);
-        if let Some(&function) = self.functions_at(&path, Some(call.args.len())).first() {
-            return self.returned_by(function);
-        }
-        // The path is a tuple struct, a constructor such as `Store::default`, or a wrapper such as `Arc::new`.
-        let mut types = self.resolve(&path);
-        types.extend(self.resolve(&path[..path.len() - 1]));
-        types.extend(call.args.first().map(|argument| self.types_of(argument)).unwrap_or_default());
-        types
-    }
-
-    fn types_of_method_call(&self, call: &syn::ExprMethodCall) -> Types {
-        let mut types = self.types_of(&call.receiver);
-        if let Some(&method) = self.methods_of(&types, &name_of(&call.method), call.args.len() + 1).first() {
-            return self.returned_by(method);
-        }
-        if let Callees::Ambiguous | Callees::Known(_) = self.methods_by_name(call, &types, |_| true) {
-            return Types::new();
-        }
-        // Another crate's method keeps the type, as `clone` and `lock` do, or names it, as `data::<Store>` does.
-        for argument in call.turbofish.iter().flat_map(|list| &list.args) {
-            if let syn::GenericArgument::Type(named) = argument {
-                self.add_types(self.function.module, named, &mut types);
-            }
-        }
-        types
-    }
-
-    fn returned_by(&self, function: FunctionId) -> Types {
-        Scope::new(self.index, self.index.function(function)).returned_types()
-    }
-
     pub(super) fn returned_types(&self) -> Types {
         match self.function.signature.as_ref().map(|signature| &signature.output) {
             Some(ReturnType::Type(_, returned)) => self.types_in(self.function.module, returned),
@@ -224,7 +161,7 @@ impl<'a> Scope<'a> {
         }
     }
 
-    fn types_of_field(&self, outer: &Types, member: &Member) -> Types {
+    pub(super) fn types_of_field(&self, outer: &Types, member: &Member) -> Types {
         for path in outer {
             let Some((module, Item::Struct(declared))) = self.index.types.get(path) else { continue };
             let mut fields = declared.fields.iter().zip(declared.fields.members());
