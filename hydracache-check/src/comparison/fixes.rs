@@ -150,7 +150,8 @@ impl Choice<'_> {
         let is_key = table.is_some_and(|table| table.key == [column]);
         let is_set = matches!(&change.kind, Kind::Update(set) if set.contains(column) || (set.contains(ALL) && !is_key));
         if let Some(parent) = &change.cascade_of {
-            let is_known = table?.references.iter().any(|to| to.parent == *parent && to.columns == [column]);
+            let is_known = self.changes_directly(parent)
+                && table?.references.iter().any(|to| to.parent == *parent && to.columns == [column]);
             return is_known.then_some(if is_set { &["old "] } else { &[""] });
         }
         let covers_old =
@@ -160,6 +161,13 @@ impl Choice<'_> {
             (true, true) => &["new "],
             (true, false) => &["old ", "new "],
         })
+    }
+
+    /// The write knows the ids of its own rows, but not those in the middle of a cascade.
+    fn changes_directly(&self, table: &str) -> bool {
+        let statements = self.program.effects[self.gap.write].statements.iter();
+        let mut changes = statements.filter(|own| own.line == self.gap.line).flat_map(|own| &own.changes);
+        changes.any(|change| change.table == table && change.cascade_of.is_none())
     }
 
     fn coarse(&self) -> Fix {

@@ -79,3 +79,15 @@ fn a_db_cache_transaction_gets_the_tag() {
     ];
     assert_cases(&cases, first_fix);
 }
+
+#[test]
+fn only_the_first_step_of_a_cascade_has_an_exact_fix() {
+    let schema = "create table owners (id primary key, club references clubs on delete cascade);
+        create table badges (user_id references owners on delete cascade)";
+    for (table, is_exact) in [("owners", true), ("clubs", false)] {
+        let code = format!(r#"fn f() {{ query("delete from {table}"); }}"#);
+        let report = failures(Project::of(&[("1.sql", schema), ("lib.rs", &code)]).with_club());
+        assert!(report.contains("does not invalidate `page`"), "{report}");
+        assert_eq!(report.contains("badges_of:<the row's user_id>"), is_exact, "{report}");
+    }
+}
