@@ -61,6 +61,9 @@ mod audit {}
 #[doc = include_str!("../../docs/reference/bulk.md")]
 mod bulk {}
 
+#[doc = include_str!("../../docs/reference/check.md")]
+mod check {}
+
 #[doc = include_str!("../../docs/reference/keys.md")]
 mod keys {}
 

@@ -25,7 +25,7 @@ pages!(docs: design, glossary, guarantees);
 /// The rules of each feature.
 pub mod reference {
     pages!(docs/reference:
-        attributes, audit, browser, bulk, disk, drivers, keys, limits, loads, memory, moving_over,
+        attributes, audit, browser, bulk, check, disk, drivers, keys, limits, loads, memory, moving_over,
         nested, problems, replicas, rows, settings, sharing, stale_values, values
     );
 

@@ -94,3 +94,25 @@ async fn read_own_writes(request: Request, next: Next) -> Result<Response, Statu
     }
     Ok(response)
 }
+
+#[test]
+fn no_write_forgets_the_cache() {
+    hydracache_check::queries().directory("src/bin/users.rs").run();
+}
+
+#[hydracache::test(audit)]
+async fn no_write_leaves_a_stale_value() -> sqlx::Result<()> {
+    let db = SqlitePool::connect("sqlite::memory:").await?;
+    sqlx::query("create table users (id integer primary key, name text)").execute(&db).await?;
+    let read_all = async || {
+        user(&db, 7).await?;
+        all_users(&db).await
+    };
+
+    read_all().await?;
+    save_user(&db, 7, "Ada").await?;
+    read_all().await?;
+    save_user(&db, 7, "Grace").await?;
+    read_all().await?;
+    Ok(())
+}

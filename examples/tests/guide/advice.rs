@@ -58,3 +58,40 @@ async fn an_optional_viewer_has_the_tag_of_its_id() {
     follow(7);
     assert!(feed::peek(Some(7)).is_none() && feed::peek(None).is_some());
 }
+
+#[hydracache::test]
+async fn a_write_to_all_rows_of_a_parent_spares_the_other_parents() {
+    #[derive(Clone, HydraCacheEntity)]
+    #[hydracache(entity = "player", collection = "players")]
+    struct Player {
+        #[hydracache(id)]
+        id: u64,
+    }
+
+    #[cached(tags = ["player:{id}", "players_of:{team}"])]
+    fn player(team: u64, id: u64) -> Player {
+        Player { id }
+    }
+
+    #[cached(tags = ["players", "players_of:{team}"])]
+    fn players(team: u64) -> Vec<Player> {
+        vec![Player { id: team }]
+    }
+
+    #[cached(tags = ["players_of:*"])]
+    fn everybody() -> Vec<Player> {
+        vec![Player { id: 1 }, Player { id: 2 }]
+    }
+
+    #[invalidates(tags = ["players_of:{team}"])]
+    fn suspend_all(team: u64) {}
+
+    for team in [1, 2] {
+        player(team, team);
+        players(team);
+    }
+    everybody();
+    suspend_all(1);
+    assert!(player::peek(1, 1).is_none() && players::peek(1).is_none() && everybody::peek().is_none());
+    assert!(player::peek(2, 2).is_some() && players::peek(2).is_some());
+}

@@ -4,6 +4,7 @@
 #[cfg(feature = "actix")]
 mod actix_diesel;
 mod advice;
+mod check;
 mod command;
 mod computations;
 #[cfg(feature = "redis")]

@@ -14,13 +14,22 @@ use super::{blocks, code, replay};
 
 const SERVICE: &str = include_str!("../../../docs/guide/service.md");
 const SEVERAL: &str = include_str!("../../../docs/guide/several_processes.md");
+const TESTING: &str = include_str!("../../../docs/guide/testing.md");
 
 #[test]
 fn the_blocks_of_the_pages_make_up_the_program() {
     let [install, middleware, layer] = blocks(SEVERAL, "rust,ignore").try_into().unwrap();
-    let service = blocks(SERVICE, "rust,ignore").join("\n");
+    let [check, audit] = blocks(TESTING, "rust,ignore").try_into().unwrap();
+    let mut service = blocks(SERVICE, "rust,ignore");
+    assert_eq!(service.pop(), Some(check));
+    // Here, the service shares its package with other programs.
+    let check = check.replace(".run()", r#".directory("src/bin/users.rs").run()"#);
+    let service = service.join("\n");
     let service = service.replace(".nest_service", &format!("{layer}        .nest_service"));
-    assert_eq!([&service, install, middleware].join("\n"), code(include_str!("../../src/bin/users.rs")));
+    assert_eq!(
+        [&service, install, middleware, &check, audit].join("\n"),
+        code(include_str!("../../src/bin/users.rs"))
+    );
 }
 
 #[test]

@@ -172,3 +172,13 @@ impl Display for Failure {
         formatter.write_str(&self.0)
     }
 }
+
+#[test]
+fn no_write_forgets_the_cache() {
+    hydracache_check::queries()
+        .directory("src/bin/airports")
+        .allow_write("load::load", "fills the database before the first read")
+        .allow_write("forgetful::rename", "forgets on purpose, to show the audit")
+        .allow_read("Airports::nearby", "its tags come from the airports that it finds")
+        .run();
+}
