@@ -173,7 +173,9 @@ impl Choice<'_> {
     fn coarse(&self) -> Fix {
         let mut plain = self.tags.iter().copied().filter(|tag| !tag.contains('{'));
         let of_table = plain.clone().find(|tag| self.is_name_of_table(tag.trim_end_matches(":*")));
-        if let Some(tag) = of_table.or_else(|| self.collection()) {
+        if let Some(entity) = self.summarised_entity() {
+            Fix::AnyRow { read: self.id, entity: entity.to_owned() }
+        } else if let Some(tag) = of_table.or_else(|| self.collection()) {
             Fix::SharedTag(tag.to_owned())
         } else if let Some(entity) = self.entity_of_write() {
             Fix::AnyRow { read: self.id, entity: entity.to_owned() }
@@ -184,6 +186,14 @@ impl Choice<'_> {
         } else {
             Fix::NewTag { read: self.id, tag: format!("{}:*", self.table) }
         }
+    }
+
+    /// The write's entity, if the read depends on its rows without containing them, as a count does. The
+    /// collection tag on the write would also reload every cached row.
+    fn summarised_entity(&self) -> Option<&str> {
+        let entity = self.entity_of_write()?;
+        let is_summary = self.is_name_of_table(entity) && !self.read.links.contains_rows_of(entity);
+        is_summary.then_some(entity)
     }
 
     fn collection(&self) -> Option<&'static str> {

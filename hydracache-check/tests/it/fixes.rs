@@ -1,6 +1,6 @@
 //! Which fix is printed, and for which function. The services in `tests/services` run the fixes.
 
-use crate::project::{Project, assert_cases, failures, stale_in_club};
+use crate::project::{Project, assert_cases, assert_contains, failures, program, stale_in_club};
 
 fn first_fix(code: &str) -> String {
     let report = failures(Project::with_code(code).with_club());
@@ -90,4 +90,9 @@ fn only_the_first_step_of_a_cascade_has_an_exact_fix() {
         assert!(report.contains("does not invalidate `page`"), "{report}");
         assert_eq!(report.contains("badges_of:<the row's user_id>"), is_exact, "{report}");
     }
+}
+
+#[test]
+fn a_count_gets_the_wildcard_instead_of_its_write_getting_the_collection() {
+    assert_contains(&failures(program("count")), "  fix: add `ticket:*` to the tags of `sold`,");
 }

@@ -4,6 +4,7 @@
 
 mod club;
 mod computed;
+mod count;
 mod forum;
 mod nested;
 mod shelf;
