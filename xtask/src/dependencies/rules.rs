@@ -87,6 +87,11 @@ const TABLE: &[Row] = &[
         ours: &["hydracache", "hydracache-db", CHECK, "tests/services/shop/store"],
         optional: &[],
     },
+    Row {
+        folder: "tests/orms",
+        ours: &[CHECK, "tests/services/garden", "tests/services/lending"],
+        optional: &[],
+    },
     Row { folder: TRACES, ours: &[], optional: &[] },
     Row {
         folder: "examples",

@@ -1,0 +1,4 @@
+drop table book_loans;
+drop table members;
+drop table books;
+drop table authors;
