@@ -1,5 +1,5 @@
-//! A GraphQL server without N+1 queries and without a data loader: `batch` merges the misses of its
-//! resolvers.
+//! A GraphQL server with SeaORM, without N+1 queries and without a data loader: `batch` merges the misses of
+//! its resolvers.
 //!
 //! ```sh
 //! cargo run -p hydracache-examples --features graphql --bin graphql
@@ -7,30 +7,46 @@
 
 use std::error::Error;
 
-use async_graphql::{Context, EmptySubscription, Object, Schema, SimpleObject};
+use async_graphql::{Context, EmptySubscription, Object, Schema};
 use hydracache::{cached, invalidates};
-use serde::{Deserialize, Serialize};
-use sqlx::SqlitePool;
-use sqlx::sqlite::SqlitePoolOptions;
+use hydracache_db::sea_orm::sea_orm;
+use sea_orm::entity::prelude::*;
+use sea_orm::sea_query::OnConflict;
+use sea_orm::{Database, Set};
 
-#[derive(Clone, Serialize, Deserialize, SimpleObject)]
-struct User {
-    id: i64,
-    name: String,
+#[allow(unreachable_pub, reason = "the derives of SeaORM make everything public")]
+mod user {
+    use async_graphql::SimpleObject;
+    use hydracache_db::sea_orm::sea_orm::{self, entity::prelude::*};
+    use serde::{Deserialize, Serialize};
+
+    #[derive(Debug, Clone, PartialEq, DeriveEntityModel, Serialize, Deserialize, SimpleObject)]
+    #[sea_orm(table_name = "users")]
+    #[graphql(name = "User")]
+    pub struct Model {
+        #[sea_orm(primary_key, auto_increment = false)]
+        pub id: i64,
+        pub name: String,
+    }
+
+    #[derive(Debug, EnumIter, DeriveRelation)]
+    pub enum Relation {}
+
+    impl ActiveModelBehavior for ActiveModel {}
 }
+use user::Model as User;
 
 /// Each user has its own entry and tag. `none` also caches that a user does not exist.
 #[cached(name = "users", bulk = ids, batch, by = |user| user.id, skip(db), tags = ["user:{ids}"], ttl = "5m", none = "30s")]
-async fn users(db: &SqlitePool, ids: &[i64]) -> sqlx::Result<Vec<User>> {
-    // SQLite has no arrays. With PostgreSQL, it is `where id = any($1)`.
-    let query = sqlx::query_as("select id, name from users where id in (select value from json_each($1))");
-    let rows = query.bind(format!("{ids:?}")).fetch_all(db).await?;
-    Ok(rows.into_iter().map(|(id, name)| User { id, name }).collect())
+async fn users(db: &DbConn, ids: &[i64]) -> Result<Vec<User>, DbErr> {
+    user::Entity::find().filter(user::Column::Id.is_in(ids.to_vec())).all(db).await
 }
 
 #[invalidates(tags = ["user:{id}"])]
-async fn save(db: &SqlitePool, id: i64, name: &str) -> sqlx::Result<()> {
-    sqlx::query("replace into users values ($1, $2)").bind(id).bind(name).execute(db).await.map(drop)
+async fn save(db: &DbConn, id: i64, name: &str) -> Result<(), DbErr> {
+    let user = user::ActiveModel { id: Set(id), name: Set(name.to_owned()) };
+    let rename = OnConflict::column(user::Column::Id).update_column(user::Column::Name).to_owned();
+    user::Entity::insert(user).on_conflict(rename).exec_without_returning(db).await.map(drop)
 }
 
 struct Post {
@@ -65,8 +81,8 @@ impl Mutation {
 
 #[tokio::main]
 async fn main() -> Result<(), Box<dyn Error>> {
-    let db = SqlitePoolOptions::new().max_connections(1).connect("sqlite::memory:").await?;
-    sqlx::query("create table users (id integer primary key, name text)").execute(&db).await?;
+    let db = Database::connect("sqlite::memory:").await?;
+    db.execute_unprepared("create table users (id integer primary key, name text)").await?;
     for id in 0..40 {
         save(&db, id, &format!("user {id}")).await?;
     }
@@ -97,4 +113,10 @@ async fn main() -> Result<(), Box<dyn Error>> {
         users::stats().bulk_keys
     );
     Ok(())
+}
+
+#[test]
+fn no_write_forgets_the_cache() {
+    // `directory` leaves out the other programs of this workspace.
+    hydracache_check::queries().directory("src/bin/graphql.rs").run();
 }

@@ -59,3 +59,9 @@ fn main() -> Result<(), Box<dyn Error>> {
         Ok(hydracache::drain(Duration::from_secs(10)).await?)
     })
 }
+
+#[test]
+fn no_write_forgets_the_cache() {
+    // `directory` leaves out the other programs of this workspace.
+    hydracache_check::queries().directory("src/bin/actix_diesel").run();
+}
