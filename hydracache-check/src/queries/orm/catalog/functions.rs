@@ -1,9 +1,13 @@
 //! The program's functions, as their callers see them.
+//!
+//! Thousands of functions may share a name, so no lookup scans all namesakes.
+
+use std::collections::HashMap;
 
 use syn::{ReturnType, Type};
 
 use super::{Catalog, Scope};
-use crate::queries::orm::value::Value;
+use crate::queries::orm::value::{TableId, Value};
 use crate::source::{Function, FunctionId, ItemPath};
 
 pub(crate) struct Callee<'a> {
@@ -14,44 +18,101 @@ pub(crate) struct Callee<'a> {
     pub(crate) result: Value,
 }
 
-impl Callee<'_> {
-    /// Whether it takes this many arguments, including `self`.
-    pub(crate) fn takes(&self, count: usize) -> bool {
-        self.function.signature.as_ref().is_some_and(|signature| signature.inputs.len() == count)
+/// The functions and constants with one name.
+#[derive(Default)]
+pub(crate) struct Namesakes<'a> {
+    /// Whether one is a method with one argument, like those that take a connection.
+    pub(crate) has_unary_method: bool,
+    /// What the async methods return, by their number of arguments including `self`.
+    pub(crate) async_results: HashMap<usize, Value>,
+    /// The methods that a trait adds to an ORM's builder.
+    pub(crate) extensions: Vec<FunctionId>,
+    all: Vec<Callee<'a>>,
+    index: HashMap<Key, Vec<usize>>,
+}
+
+#[derive(PartialEq, Eq, Hash)]
+enum Key {
+    /// The path of the function, or of its owner.
+    Path(ItemPath),
+    Trait(String),
+    Foreign(String),
+    Table(TableId),
+}
+
+impl Key {
+    fn of_owner(owner: &Value) -> Option<Self> {
+        match owner {
+            Value::Own(path) => Some(Self::Path(path.clone())),
+            Value::Foreign(name) => Some(Self::Foreign(name.clone())),
+            Value::Built(table) => table.map(Self::Table),
+            other => other.entity().map(Self::Table),
+        }
+    }
+}
+
+impl<'a> Namesakes<'a> {
+    fn add(&mut self, callee: Callee<'a>) {
+        let function = callee.function;
+        if let Some(signature) = &function.signature
+            && signature.receiver().is_some()
+        {
+            self.has_unary_method |= signature.inputs.len() == 2;
+            if signature.asyncness.is_some() {
+                let shared =
+                    self.async_results.entry(signature.inputs.len()).or_insert(callee.result.clone());
+                if *shared != callee.result {
+                    *shared = Value::Unknown;
+                }
+            }
+        }
+        if matches!(callee.owner, Some(Value::Built(_))) {
+            self.extensions.push(callee.id);
+        }
+        let keys = [
+            Some(Key::Path(function.path.clone())),
+            function.of_trait.clone().map(Key::Trait),
+            callee.owner.as_ref().and_then(Key::of_owner),
+        ];
+        for key in keys.into_iter().flatten() {
+            self.index.entry(key).or_default().push(self.all.len());
+        }
+        self.all.push(callee);
     }
 
-    pub(crate) fn is_method(&self) -> bool {
-        self.function.signature.as_ref().is_some_and(|signature| signature.receiver().is_some())
+    pub(crate) fn at(&self, paths: &[ItemPath]) -> Vec<&Callee<'a>> {
+        paths.iter().flat_map(|path| self.get(Key::Path(path.clone()))).collect()
     }
 
-    pub(crate) fn is_async(&self) -> bool {
-        self.function.signature.as_ref().is_some_and(|signature| signature.asyncness.is_some())
+    /// Those of a type, or all implementations if `owner` is a trait.
+    pub(crate) fn of(&self, owner: &Value) -> Vec<&Callee<'a>> {
+        let mut found: Vec<_> = Key::of_owner(owner).into_iter().flat_map(|key| self.get(key)).collect();
+        found.retain(|callee| callee.owner.as_ref().is_some_and(|own| own.has_type_of(owner)));
+        if let Value::Own(path) = owner
+            && let Some(name) = path.last()
+        {
+            found.extend(self.get(Key::Trait(name.clone())));
+        }
+        found
     }
 
-    pub(crate) fn belongs_to(&self, value: &Value) -> bool {
-        let implements = matches!(value, Value::Own(path) if path.last() == self.function.of_trait.as_ref());
-        implements || self.owner.as_ref().is_some_and(|owner| owner.has_type_of(value))
-    }
-
-    /// Whether it is the function or constant at one of these paths.
-    pub(crate) fn is_at(&self, candidates: &[ItemPath]) -> bool {
-        candidates.contains(&self.function.path)
+    fn get(&self, key: Key) -> impl Iterator<Item = &Callee<'a>> {
+        self.index.get(&key).into_iter().flatten().map(|&at| &self.all[at])
     }
 }
 
 impl<'a> Catalog<'a> {
     /// Needs the tables, because a signature can mention them.
     pub(crate) fn index_functions(&mut self) {
-        let source = self.source;
-        for (id, function) in source.functions.iter().enumerate() {
+        for (id, function) in self.source.functions.iter().enumerate() {
             let callee =
                 Callee { id, function, owner: self.owner_of(function), result: self.result_of(function) };
-            self.functions.entry(&function.name).or_default().push(callee);
+            self.functions.entry(&function.name).or_default().add(callee);
         }
     }
 
-    pub(crate) fn functions_named(&self, name: &str) -> &[Callee<'a>] {
-        self.functions.get(name).map_or(&[], Vec::as_slice)
+    pub(crate) fn functions_named(&self, name: &str) -> Option<&Namesakes<'a>> {
+        self.functions.get(name)
     }
 
     pub(crate) fn owner_of(&self, function: &Function) -> Option<Value> {

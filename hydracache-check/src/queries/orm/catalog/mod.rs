@@ -28,7 +28,7 @@ pub(crate) struct Catalog<'a> {
     statement_macros: Names,
     /// Structs, enums and traits.
     types: HashMap<ItemPath, (ModuleId, &'a syn::Item)>,
-    functions: HashMap<&'a str, Vec<Callee<'a>>>,
+    functions: HashMap<&'a str, functions::Namesakes<'a>>,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq)]

@@ -110,7 +110,7 @@ fn clause(flow: &mut Flow<'_>, id: QueryId, method: &Method<'_>) -> Option<Value
         }
         (name, _)
             if PLAIN_CLAUSES.contains(&name)
-                || !flow.catalog.functions_named(name).is_empty()
+                || flow.catalog.functions_named(name).is_some()
                 || query.parts.is_empty() =>
         {
             return None;

@@ -53,11 +53,11 @@ impl Flow<'_> {
         let owner = self.owner(before);
         let call = Call { name, owner, arguments, candidates: &candidates };
 
-        let own = self.call_own(name, arguments.len(), |callee| match &call.owner {
-            Some(owner) => callee.belongs_to(owner),
-            None => callee.is_at(&candidates),
+        let own = self.catalog.functions_named(name).map(|namesakes| match &call.owner {
+            Some(owner) => namesakes.of(owner),
+            None => namesakes.at(&candidates),
         });
-        if let Some(result) = own {
+        if let Some(result) = self.call_own(own.unwrap_or_default(), arguments.len()) {
             self.hand_over(arguments);
             return result;
         }
@@ -87,20 +87,12 @@ impl Flow<'_> {
         (is_type || owner.entity().is_some()).then_some(owner)
     }
 
-    /// The result of the program's functions that fit, if there are any.
-    pub(super) fn call_own(
-        &mut self,
-        name: &str,
-        count: usize,
-        fits: impl Fn(&Callee<'_>) -> bool,
-    ) -> Option<Value> {
+    /// The result of the callees that take `count` arguments, if there are any.
+    pub(super) fn call_own(&mut self, mut callees: Vec<&Callee<'_>>, count: usize) -> Option<Value> {
         // A wrapper often has the name of the ORM method that it calls.
-        let others = self
-            .catalog
-            .functions_named(name)
-            .iter()
-            .filter(|one| !std::ptr::eq(one.function, self.function));
-        let callees: Vec<_> = others.filter(|callee| fits(callee) && callee.takes(count)).collect();
+        callees.retain(|callee| {
+            callee.function.arity() == Some(count) && !std::ptr::eq(callee.function, self.function)
+        });
         // The call graph knows all other calls, but neither the types of rows nor the code in attributes.
         for callee in &callees {
             if self.scopes > 0
@@ -121,7 +113,7 @@ impl Flow<'_> {
     }
 }
 
-pub(super) fn shared_result(callees: &[&Callee<'_>]) -> Option<Value> {
+fn shared_result(callees: &[&Callee<'_>]) -> Option<Value> {
     let first = &callees.first()?.result;
     Some(if callees.iter().all(|callee| callee.result == *first) { first.clone() } else { Value::Unknown })
 }

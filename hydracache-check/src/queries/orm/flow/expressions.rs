@@ -122,10 +122,8 @@ impl Flow<'_> {
             return Value::Unknown;
         };
         self.callees.others.insert(name.clone());
-        let mut namesakes = self.catalog.functions_named(name).iter();
-        if let Some(constant) =
-            namesakes.find(|one| one.function.kind == FunctionKind::Constant && one.is_at(&candidates))
-        {
+        let own = self.catalog.functions_named(name).map(|namesakes| namesakes.at(&candidates));
+        if let Some(constant) = own.iter().flatten().find(|one| one.function.kind == FunctionKind::Constant) {
             self.callees.certain.insert(constant.id);
             return Value::Constant;
         }

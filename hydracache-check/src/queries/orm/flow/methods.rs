@@ -3,7 +3,6 @@
 use syn::visit::Visit;
 use syn::{Expr, GenericArgument};
 
-use super::calls::shared_result;
 use super::{Clause, Flow, adapters};
 use crate::queries::orm::catalog::is_connection_type;
 use crate::queries::orm::findings::Part;
@@ -155,10 +154,9 @@ impl Flow<'_> {
     }
 
     fn own_method(&mut self, method: &Method<'_>) -> Option<Value> {
-        let count = method.arguments.len() + 1;
-        let result = self.call_own(method.name, count, |callee| {
-            callee.belongs_to(&method.receiver) && callee.is_method()
-        })?;
+        let mut callees = self.catalog.functions_named(method.name)?.of(&method.receiver);
+        callees.retain(|callee| callee.function.arity_as_method().is_some());
+        let result = self.call_own(callees, method.arguments.len() + 1)?;
         self.findings.escape(&method.receiver);
         self.hand_over(method.arguments);
         Some(result)
@@ -166,12 +164,9 @@ impl Flow<'_> {
 
     fn unknown_method(&mut self, method: &Method<'_>) -> Value {
         self.findings.escape(&method.receiver);
+        let namesakes = self.catalog.functions_named(method.name);
         if method.receiver.is_statement() {
-            // The program may extend the builder with a trait.
-            let namesakes = self.catalog.functions_named(method.name).iter();
-            self.callees
-                .certain
-                .extend(namesakes.filter(|one| matches!(one.owner, Some(Value::Built(_)))).map(|one| one.id));
+            self.callees.certain.extend(namesakes.iter().flat_map(|own| &own.extensions));
         }
         match &method.receiver {
             // Most methods of a builder return the builder.
@@ -185,20 +180,17 @@ impl Flow<'_> {
             {
                 method.receiver.clone()
             }
-            Value::Unknown | Value::Own(_) if method.usage == Usage::Awaited => {
-                let namesakes = self.catalog.functions_named(method.name).iter();
-                let fitting = namesakes
-                    .filter(|one| one.is_method() && one.is_async() && one.takes(method.arguments.len() + 1));
-                shared_result(&fitting.collect::<Vec<_>>()).unwrap_or_default()
-            }
+            Value::Unknown | Value::Own(_) if method.usage == Usage::Awaited => namesakes
+                .and_then(|own| own.async_results.get(&(method.arguments.len() + 1)))
+                .cloned()
+                .unwrap_or_default(),
             _ => Value::Unknown,
         }
     }
 
     /// Whether a call on a receiver that the check does not know may run a statement.
     pub(crate) fn may_run_statement(&self, method: &Method<'_>) -> bool {
-        let has_namesake =
-            self.catalog.functions_named(method.name).iter().any(|one| one.is_method() && one.takes(2));
+        let has_namesake = self.catalog.functions_named(method.name).is_some_and(|own| own.has_unary_method);
         match method.connection() {
             // An ORM returns a `Result` or a future, and neither may be dropped.
             _ if method.usage == Usage::Discarded => false,

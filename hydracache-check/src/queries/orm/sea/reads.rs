@@ -21,7 +21,7 @@ pub(super) fn call(flow: &mut Flow<'_>, call: &Call<'_>) -> Option<Value> {
         // `Column::iter()` and `Column::from_str(..)` can give any column.
         (any @ Value::Columns(_), ..) => any.clone(),
         (Value::Unknown, "find", []) | (Value::Unknown, "find_by_id", [_])
-            if flow.catalog.functions_named(call.name).is_empty() =>
+            if flow.catalog.functions_named(call.name).is_none() =>
         {
             flow.findings.unknown_read("its table is unknown");
             Value::Built(None)
@@ -66,7 +66,7 @@ pub(super) fn method(flow: &mut Flow<'_>, method: &Method<'_>) -> Option<Value> 
             return Some(flow.fetch(receiver, method.name));
         }
         (Value::Unknown | Value::UnknownSql, "paginate", [_, _])
-            if flow.catalog.functions_named("paginate").is_empty() =>
+            if flow.catalog.functions_named("paginate").is_none() =>
         {
             return Some(flow.fetch(receiver, method.name));
         }

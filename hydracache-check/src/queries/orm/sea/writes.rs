@@ -13,7 +13,7 @@ pub(crate) fn is_model_write(name: &str) -> bool {
 pub(super) fn call(flow: &mut Flow<'_>, call: &Call<'_>) -> Option<Value> {
     let (table, name) = match (call.owner.as_ref()?, call.name, call.arguments) {
         (Value::Entity(table), name, _) => (Some(*table), name.to_owned()),
-        (Value::Unknown, name, _) if flow.catalog.functions_named(name).is_empty() => (None, name.to_owned()),
+        (Value::Unknown, name, _) if flow.catalog.functions_named(name).is_none() => (None, name.to_owned()),
         // `Update::many(entity)` is `Entity::update_many()`.
         (Value::Foreign(builder), "one", [target]) => (target.entity(), builder.to_lowercase()),
         (Value::Foreign(builder), "many", [target]) => (target.entity(), builder.to_lowercase() + "_many"),
