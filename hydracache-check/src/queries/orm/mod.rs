@@ -11,7 +11,7 @@ mod sea;
 mod value;
 
 use self::catalog::Catalog;
-use self::flow::Flow;
+use self::flow::{Flow, Orm};
 use self::value::Value;
 use super::effects::{Effects, Transaction};
 use crate::schema::Schema;
@@ -22,7 +22,14 @@ pub(super) fn read(source: &Source, schema: &mut Schema, effects: &mut [Effects]
     let mut catalog = Catalog::new(source);
     diesel::declare_tables(&mut catalog);
     sea::declare_entities(&mut catalog);
-    if !catalog.has_diesel && !catalog.has_sea {
+    let mut orms: Vec<&dyn Orm> = Vec::new();
+    if catalog.has_diesel {
+        orms.push(&diesel::Diesel);
+    }
+    if catalog.has_sea {
+        orms.push(&sea::SeaOrm);
+    }
+    if orms.is_empty() {
         return;
     }
     catalog.index_functions();
@@ -36,7 +43,7 @@ pub(super) fn read(source: &Source, schema: &mut Schema, effects: &mut [Effects]
         if function.is_migration() || diesel::is_declaration(function) || sea::is_declaration(function) {
             continue;
         }
-        let mut flow = Flow::new(&catalog, schema, function);
+        let mut flow = Flow::new(&orms, &catalog, schema, function);
         flow.has_sql_strings = has_strings[id] || own.callees.iter().any(|&callee| has_strings[callee]);
         let result = flow.run();
         // The fix belongs to the caller that runs the statement, or whose write runs the hook.

@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, HashMap};
 
 pub(crate) use self::functions::Callee;
 pub(crate) use self::types::{Scope, is_connection_type};
-use super::value::{Relation, TableId};
+use super::value::{Relation, TableId, Value};
 use crate::queries::effects::Names;
 use crate::schema::{Reference, Schema};
 use crate::source::{FunctionId, ItemPath, ModuleId, Source, name_of};
@@ -127,6 +127,14 @@ impl<'a> Catalog<'a> {
         match self.types.get(path)? {
             (module, syn::Item::Struct(item)) => Some((*module, item)),
             _ => None,
+        }
+    }
+
+    /// What a query of `table` returns by default.
+    pub(crate) fn row_of(&self, table: Option<TableId>) -> Value {
+        match table {
+            Some(table) if self.tables[table].library == Library::SeaOrm => Value::model(table),
+            _ => Value::Unknown,
         }
     }
 

@@ -5,14 +5,14 @@ mod structs;
 mod tables;
 mod writes;
 
-pub(super) use self::structs::row_table;
+use self::structs::row_table;
 pub(super) use self::tables::declare_tables;
 use super::catalog::{Catalog, Library};
 use super::findings::Part;
-use super::flow::{Call, Flow, Method};
+use super::flow::{Call, Flow, Method, Orm};
 use super::value::{Column, TableId, Value};
 use crate::queries::effects::ALL;
-use crate::source::{Function, FunctionKind, ItemPath};
+use crate::source::{Function, FunctionKind, ItemPath, last_word};
 
 /// Whether it stands for a macro call that describes the schema.
 pub(super) fn is_declaration(function: &Function) -> bool {
@@ -20,33 +20,69 @@ pub(super) fn is_declaration(function: &Function) -> bool {
         && matches!(function.name.as_str(), "table" | "view" | "joinable" | "alias")
 }
 
-/// A table or a column. A mention of a table is a read, until a write takes it as its target.
-pub(super) fn path(flow: &mut Flow<'_>, written: &[String], candidates: &[ItemPath]) -> Option<Value> {
-    let catalog = flow.catalog;
-    if !catalog.has_diesel {
-        return None;
-    }
-    let mut found: Vec<_> = candidates.iter().filter_map(|path| item_at(catalog, path)).collect();
-    if let ([], [name]) = (found.as_slice(), written) {
-        // In `fn posts() { use posts::dsl::*; .. }`, the glob hides the function.
-        let modules = catalog.source.globs(flow.scope.module);
-        found.extend(modules.into_iter().filter_map(|module| item_in(catalog, &module, name)));
-    }
-    let mut columns = Vec::new();
-    let mut tables = Vec::new();
-    for item in found {
-        match item {
-            Item::Column(column) if !columns.contains(&column) => columns.push(column),
-            Item::Column(_) => {}
-            Item::Table(table) => tables.push(table),
+pub(super) struct Diesel;
+
+impl Orm for Diesel {
+    /// A table or a column. A mention of a table is a read, until a write takes it as its target.
+    fn path(&self, flow: &mut Flow<'_>, written: &[String], candidates: &[ItemPath]) -> Option<Value> {
+        let catalog = flow.catalog;
+        let mut found: Vec<_> = candidates.iter().filter_map(|path| item_at(catalog, path)).collect();
+        if let ([], [name]) = (found.as_slice(), written) {
+            // In `fn posts() { use posts::dsl::*; .. }`, the glob hides the function.
+            let modules = catalog.source.globs(flow.scope.module);
+            found.extend(modules.into_iter().filter_map(|module| item_in(catalog, &module, name)));
+        }
+        let mut columns = Vec::new();
+        let mut tables = Vec::new();
+        for item in found {
+            match item {
+                Item::Column(column) if !columns.contains(&column) => columns.push(column),
+                Item::Column(_) => {}
+                Item::Table(table) => tables.push(table),
+            }
+        }
+        tables.dedup_by_key(|table| &catalog.tables[*table].name);
+        match tables[..] {
+            [] if columns.is_empty() => None,
+            [] => Some(Value::Columns(columns)),
+            [table] => Some(read_all(flow, table)),
+            _ => Some(Value::Unknown),
         }
     }
-    tables.dedup_by_key(|table| &catalog.tables[*table].name);
-    match tables[..] {
-        [] if columns.is_empty() => None,
-        [] => Some(Value::Columns(columns)),
-        [table] => Some(read_all(flow, table)),
-        _ => Some(Value::Unknown),
+
+    fn call(&self, flow: &mut Flow<'_>, call: &Call<'_>) -> Option<Value> {
+        writes::call(flow, call).or_else(|| reads::call(flow, call))
+    }
+
+    fn method(&self, flow: &mut Flow<'_>, method: &Method<'_>) -> Option<Value> {
+        let catalog = flow.catalog;
+        let mut tables = flow
+            .findings
+            .table_of(&method.receiver)
+            .into_iter()
+            .chain(method.arguments.iter().filter_map(Value::entity));
+        if tables.any(|table| catalog.tables[table].library != Library::Diesel) {
+            return None;
+        }
+        writes::method(flow, method).or_else(|| reads::method(flow, method))
+    }
+
+    fn is_method_call(&self, call: &Call<'_>) -> bool {
+        matches!(&call.owner, Some(Value::Foreign(name)) if name.ends_with("Dsl"))
+    }
+
+    fn has_table(&self, catalog: &Catalog<'_>, value: &Value) -> bool {
+        row_table(catalog, value).is_some()
+    }
+
+    /// The value of `alias!` as an expression.
+    fn macro_call(&self, flow: &mut Flow<'_>, call: &syn::Macro) -> Option<Value> {
+        if last_word(&call.path) != "alias" {
+            return None;
+        }
+        let aliases = tables::aliases(flow.catalog, flow.scope.module, call);
+        let mut values: Vec<_> = aliases.into_iter().map(|(_, table)| read_all(flow, table)).collect();
+        if values.len() > 1 { Some(Value::Tuple(values)) } else { values.pop() }
     }
 }
 
@@ -76,31 +112,4 @@ fn item_in(catalog: &Catalog<'_>, module: &[String], name: &str) -> Option<Item>
 
 fn read_all(flow: &mut Flow<'_>, table: TableId) -> Value {
     Value::Query(flow.findings.query(vec![Part::whole(table)], Value::Unknown))
-}
-
-/// The value of `alias!` as an expression.
-pub(super) fn local_aliases(flow: &mut Flow<'_>, call: &syn::Macro) -> Option<Value> {
-    let aliases = tables::aliases(flow.catalog, flow.scope.module, call);
-    let mut values: Vec<_> = aliases.into_iter().map(|(_, table)| read_all(flow, table)).collect();
-    if values.len() > 1 { Some(Value::Tuple(values)) } else { values.pop() }
-}
-
-pub(super) fn call(flow: &mut Flow<'_>, call: &Call<'_>) -> Option<Value> {
-    if !flow.catalog.has_diesel {
-        return None;
-    }
-    writes::call(flow, call).or_else(|| reads::call(flow, call))
-}
-
-pub(super) fn method(flow: &mut Flow<'_>, method: &Method<'_>) -> Option<Value> {
-    let catalog = flow.catalog;
-    let mut tables = flow
-        .findings
-        .table_of(&method.receiver)
-        .into_iter()
-        .chain(method.arguments.iter().filter_map(Value::entity));
-    if !catalog.has_diesel || tables.any(|table| catalog.tables[table].library != Library::Diesel) {
-        return None;
-    }
-    writes::method(flow, method).or_else(|| reads::method(flow, method))
 }

@@ -3,28 +3,9 @@
 use syn::Expr;
 
 use super::expressions::full_words;
-use super::{Flow, Method, Usage};
+use super::{Call, Flow, Method, Usage};
 use crate::queries::orm::catalog::Callee;
 use crate::queries::orm::value::Value;
-use crate::queries::orm::{diesel, sea};
-use crate::source::ItemPath;
-
-pub(crate) struct Call<'a> {
-    pub(crate) name: &'a str,
-    /// The type before the name.
-    pub(crate) owner: Option<Value>,
-    pub(crate) arguments: &'a [Value],
-    candidates: &'a [ItemPath],
-}
-
-impl Call<'_> {
-    pub(crate) fn may_be_from(&self, library: &str) -> bool {
-        // The preludes export none of the functions that the check knows.
-        let mut outside_prelude =
-            self.candidates.iter().filter(|path| path.get(1).is_none_or(|word| word != "prelude"));
-        outside_prelude.any(|path| path.iter().any(|word| word == library))
-    }
-}
 
 impl Flow<'_> {
     pub(super) fn function_call(&mut self, syntax: &syn::ExprCall) -> Value {
@@ -62,7 +43,7 @@ impl Flow<'_> {
             return result;
         }
         if let [receiver, rest @ ..] = arguments
-            && is_method_call(&call)
+            && self.orms.iter().any(|orm| orm.is_method_call(&call))
         {
             let syntax = syntax.args.iter().skip(1).collect();
             return self.apply(&Method {
@@ -74,7 +55,7 @@ impl Flow<'_> {
                 usage: Usage::Other,
             });
         }
-        if let Some(result) = diesel::call(self, &call).or_else(|| sea::call(self, &call)) {
+        if let Some(result) = self.orms.iter().find_map(|orm| orm.call(self, &call)) {
             return result;
         }
         foreign_result(&call)
@@ -95,11 +76,8 @@ impl Flow<'_> {
         });
         // The call graph knows all other calls, but neither the types of rows nor the code in attributes.
         for callee in &callees {
-            if self.scopes > 0
-                || callee.owner.as_ref().is_some_and(|owner| {
-                    owner.entity().is_some() || diesel::row_table(self.catalog, owner).is_some()
-                })
-            {
+            let owner = callee.owner.as_ref().unwrap_or(&Value::Unknown);
+            if self.scopes > 0 || self.orms.iter().any(|orm| orm.has_table(self.catalog, owner)) {
                 self.callees.certain.insert(callee.id);
             }
         }
@@ -116,21 +94,6 @@ impl Flow<'_> {
 fn shared_result(callees: &[&Callee<'_>]) -> Option<Value> {
     let first = &callees.first()?.result;
     Some(if callees.iter().all(|callee| callee.result == *first) { first.clone() } else { Value::Unknown })
-}
-
-/// Whether the first argument is the receiver, as in `RunQueryDsl::execute(statement, connection)`.
-fn is_method_call(call: &Call<'_>) -> bool {
-    match &call.owner {
-        Some(Value::Foreign(name)) => {
-            name.ends_with("Dsl")
-                || name.ends_with("Trait")
-                || matches!(name.as_str(), "QueryFilter" | "QuerySelect" | "QueryOrder")
-        }
-        Some(Value::Active(_) | Value::Model { .. } | Value::Unknown) => {
-            call.arguments.len() == 2 && sea::is_model_write(call.name)
-        }
-        _ => false,
-    }
 }
 
 fn foreign_result(call: &Call<'_>) -> Value {

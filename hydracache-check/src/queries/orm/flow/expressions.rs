@@ -5,7 +5,6 @@ use syn::{Expr, Lit};
 
 use super::{Clause, Flow, Usage};
 use crate::queries::orm::value::Value;
-use crate::queries::orm::{diesel, sea};
 use crate::source::{FunctionKind, words};
 
 impl Flow<'_> {
@@ -115,7 +114,7 @@ impl Flow<'_> {
             self.move_to(last.ident.span());
         }
         let candidates = self.catalog.resolve(self.scope, &path);
-        if let Some(value) = diesel::path(self, &path, &candidates).or_else(|| sea::path(self, &candidates)) {
+        if let Some(value) = self.orms.iter().find_map(|orm| orm.path(self, &path, &candidates)) {
             return value;
         }
         let Some(name) = candidates.first().and_then(|candidate| candidate.last()) else {
@@ -180,10 +179,11 @@ impl Flow<'_> {
             self.value(&field.expr);
         }
         let rest = literal.rest.as_ref().map_or(Value::Nothing, |rest| self.value(rest));
-        match self.catalog.value_of_name(self.scope, &words(&literal.path)) {
-            Value::Active(model) => sea::active_literal(self, model, literal, &rest),
-            other => other,
-        }
+        let declared = self.catalog.value_of_name(self.scope, &words(&literal.path));
+        self.orms
+            .iter()
+            .find_map(|orm| orm.struct_literal(self, &declared, literal, &rest))
+            .unwrap_or(declared)
     }
 }
 

@@ -1,87 +1,11 @@
-//! Method calls, and whether their argument is a connection.
+//! Method calls.
 
-use syn::visit::Visit;
 use syn::{Expr, GenericArgument};
 
-use super::{Clause, Flow, adapters};
-use crate::queries::orm::catalog::is_connection_type;
+use super::{Clause, Connection, Flow, Method, Usage, adapters};
 use crate::queries::orm::findings::Part;
 use crate::queries::orm::value::{QueryId, Value};
-use crate::queries::orm::{diesel, sea};
 use crate::source::name_of;
-
-pub(crate) struct Method<'a> {
-    pub(crate) name: &'a str,
-    pub(crate) receiver: Value,
-    pub(crate) arguments: &'a [Value],
-    /// The arguments as they are written.
-    pub(crate) syntax: Vec<&'a Expr>,
-    /// The type in its turbofish.
-    pub(crate) output: Option<Value>,
-    pub(crate) usage: Usage,
-}
-
-/// What the program does with a call's result.
-#[derive(Clone, Copy, PartialEq)]
-pub(crate) enum Usage {
-    Awaited,
-    Discarded,
-    Other,
-}
-
-/// Whether an argument is a database connection. That tells `row.insert(db)` from `set.insert(row)`.
-#[derive(Clone, Copy, PartialEq)]
-pub(crate) enum Connection {
-    Likely,
-    Possible,
-    No,
-}
-
-impl Method<'_> {
-    pub(crate) fn connection(&self) -> Connection {
-        let [argument] = self.arguments else { return Connection::No };
-        match argument {
-            Value::Foreign(name) if is_connection_type(name) => Connection::Likely,
-            Value::Own(path) if path.last().is_some_and(|name| is_connection_type(name)) => {
-                Connection::Likely
-            }
-            Value::Unknown | Value::Nothing | Value::Constant | Value::Own(_) | Value::Foreign(_)
-                if self.has_word(is_connection_name) =>
-            {
-                Connection::Likely
-            }
-            Value::Unknown | Value::Nothing | Value::Constant => Connection::Possible,
-            _ => Connection::No,
-        }
-    }
-
-    /// Whether an identifier in the first argument passes `test`.
-    pub(crate) fn has_word(&self, test: impl Fn(&str) -> bool) -> bool {
-        let mut words = Words::default();
-        if let Some(first) = self.syntax.first() {
-            words.visit_expr(first);
-        }
-        words.0.iter().any(|word| test(word))
-    }
-}
-
-fn is_connection_name(name: &str) -> bool {
-    let name = name.to_lowercase();
-    let last = name.rsplit('_').next().unwrap_or_default();
-    matches!(
-        last,
-        "db" | "database" | "con" | "conn" | "connection" | "tx" | "trx" | "txn" | "transaction" | "pool"
-    )
-}
-
-#[derive(Default)]
-struct Words(Vec<String>);
-
-impl Visit<'_> for Words {
-    fn visit_ident(&mut self, word: &syn::Ident) {
-        self.0.push(name_of(word));
-    }
-}
 
 impl Flow<'_> {
     pub(super) fn method_call(&mut self, call: &syn::ExprMethodCall, usage: Usage) -> Value {
@@ -136,10 +60,8 @@ impl Flow<'_> {
     }
 
     pub(super) fn apply(&mut self, method: &Method<'_>) -> Value {
-        let resolved = self
-            .own_method(method)
-            .or_else(|| diesel::method(self, method))
-            .or_else(|| sea::method(self, method));
+        let resolved =
+            self.own_method(method).or_else(|| self.orms.iter().find_map(|orm| orm.method(self, method)));
         let is_on_orm = matches!(method.receiver, Value::Query(_) | Value::Write(_))
             || method.receiver.entity().is_some();
         if resolved.is_some() && is_on_orm {
@@ -206,7 +128,7 @@ impl Flow<'_> {
             Value::Query(id) => Some(*id),
             Value::Built(table) => Some(
                 self.findings
-                    .query(table.map(Part::given).into_iter().collect(), sea::row_of(self.catalog, *table)),
+                    .query(table.map(Part::given).into_iter().collect(), self.catalog.row_of(*table)),
             ),
             _ => None,
         }

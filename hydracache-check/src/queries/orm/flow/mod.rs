@@ -1,10 +1,12 @@
 //! Follows rows and queries through one function.
 
 mod adapters;
+mod call_site;
 mod callees;
 mod calls;
 mod conditions;
 mod expressions;
+mod library;
 mod macros;
 mod methods;
 mod raw_sql;
@@ -13,9 +15,9 @@ mod variables;
 use syn::visit::Visit;
 use syn::{FnArg, Stmt};
 
+pub(crate) use self::call_site::{Call, Connection, Method, Usage};
 use self::callees::Callees;
-pub(crate) use self::calls::Call;
-pub(crate) use self::methods::{Connection, Method, Usage};
+pub(crate) use self::library::Orm;
 use super::catalog::{Catalog, Scope};
 use super::findings::Findings;
 use super::value::Value;
@@ -33,6 +35,7 @@ pub(crate) struct Flow<'a> {
     pub(crate) callees: Callees,
     /// Whether the function, or one that it calls, has SQL in a string.
     pub(crate) has_sql_strings: bool,
+    orms: &'a [&'a dyn Orm],
     function: &'a Function,
     /// A later variable shadows an earlier one.
     variables: Vec<(String, Value)>,
@@ -49,7 +52,12 @@ enum Clause {
 }
 
 impl<'a> Flow<'a> {
-    pub(crate) fn new(catalog: &'a Catalog<'a>, schema: &'a Schema, function: &'a Function) -> Self {
+    pub(crate) fn new(
+        orms: &'a [&'a dyn Orm],
+        catalog: &'a Catalog<'a>,
+        schema: &'a Schema,
+        function: &'a Function,
+    ) -> Self {
         let mut findings = Findings::default();
         findings.line = function.line;
         Self {
@@ -59,6 +67,7 @@ impl<'a> Flow<'a> {
             findings,
             callees: Callees::default(),
             has_sql_strings: false,
+            orms,
             function,
             variables: Vec::new(),
             clause: Clause::Unknown,

@@ -1,7 +1,6 @@
 //! SQL strings that the program hands to an ORM.
 
 use super::Flow;
-use crate::queries::orm::sea;
 use crate::queries::orm::value::Value;
 
 const UNKNOWN_SQL: &str = "its SQL is not in the source";
@@ -56,6 +55,6 @@ impl Flow<'_> {
             Value::UnknownSql => self.findings.unknown_read(UNKNOWN_SQL),
             _ => self.findings.unknown_read(&format!("the query that `{method}` runs is unknown")),
         }
-        sea::row_of(self.catalog, self.findings.table_of(statement))
+        self.catalog.row_of(self.findings.table_of(statement))
     }
 }

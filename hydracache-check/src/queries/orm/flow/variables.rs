@@ -4,7 +4,6 @@ use syn::{Expr, Member, Pat};
 
 use super::Flow;
 use crate::queries::orm::catalog::Scope;
-use crate::queries::orm::sea;
 use crate::queries::orm::value::{ActiveModel, Equality, Operand, Origin, Value};
 use crate::source::{name_of, words};
 
@@ -112,7 +111,9 @@ impl Flow<'_> {
                 parts.get(at.index as usize).cloned().unwrap_or_default()
             }
             (Value::Own(path), _) => self.declared_field(path, member).unwrap_or_default(),
-            (_, Member::Named(name)) => sea::field(self, owner, &name_of(name)),
+            (_, Member::Named(name)) => {
+                self.orms.iter().find_map(|orm| orm.field(self, owner, &name_of(name))).unwrap_or_default()
+            }
             _ => Value::Unknown,
         }
     }

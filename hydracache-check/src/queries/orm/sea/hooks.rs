@@ -1,5 +1,6 @@
 //! `ActiveModelBehavior`, whose methods SeaORM calls around a write.
 
+use super::SeaOrm;
 use crate::queries::effects::ALL;
 use crate::queries::orm::catalog::Catalog;
 use crate::queries::orm::flow::Flow;
@@ -20,7 +21,7 @@ pub(crate) fn declare_hooks(catalog: &mut Catalog<'_>, schema: &Schema) {
         catalog.tables[model.table].hooks.push(id);
         // `Default::default()` calls `new`.
         if function.name == "before_save" || function.name == "new" {
-            let mut flow = Flow::new(catalog, schema, function);
+            let mut flow = Flow::new(&[&SeaOrm], catalog, schema, function);
             let result = flow.run_on(Value::Active(ActiveModel { origin: Origin::Row, ..model }));
             if !matches!(result, Value::Active(ActiveModel { origin: Origin::Row | Origin::New, .. })) {
                 flow.findings.assign(model.table, ALL);

@@ -10,13 +10,11 @@ mod routes;
 mod sea_query;
 mod writes;
 
-pub(super) use self::active_models::active_literal;
 pub(super) use self::entities::declare_entities;
 pub(super) use self::hooks::{declare_hooks, is_hook};
 pub(super) use self::relations::declare_relations;
-pub(super) use self::writes::is_model_write;
 use super::catalog::{Catalog, Library};
-use super::flow::{Call, Flow, Method};
+use super::flow::{Call, Flow, Method, Orm};
 use super::value::{Column, TableId, Value};
 use crate::queries::effects::ALL;
 use crate::source::{Function, ItemPath};
@@ -29,20 +27,74 @@ pub(super) fn is_declaration(function: &Function) -> bool {
     )
 }
 
-/// What a query of `table` returns by default.
-pub(super) fn row_of(catalog: &Catalog<'_>, table: Option<TableId>) -> Value {
-    match table {
-        Some(table) if catalog.tables[table].library == Library::SeaOrm => Value::model(table),
-        _ => Value::Unknown,
-    }
-}
+pub(super) struct SeaOrm;
 
-/// A column, a relation or a sea-query table.
-pub(super) fn path(flow: &Flow<'_>, candidates: &[ItemPath]) -> Option<Value> {
-    if !flow.catalog.has_sea {
-        return None;
+impl Orm for SeaOrm {
+    /// A column, a relation or a sea-query table.
+    fn path(&self, flow: &mut Flow<'_>, _written: &[String], candidates: &[ItemPath]) -> Option<Value> {
+        candidates.iter().find_map(|path| item_at(flow.catalog, path))
     }
-    candidates.iter().find_map(|path| item_at(flow.catalog, path))
+
+    fn call(&self, flow: &mut Flow<'_>, call: &Call<'_>) -> Option<Value> {
+        writes::call(flow, call)
+            .or_else(|| reads::call(flow, call))
+            .or_else(|| active_models::call(call))
+            .or_else(|| routes::call(call))
+            .or_else(|| sea_query::call(flow, call))
+    }
+
+    fn method(&self, flow: &mut Flow<'_>, method: &Method<'_>) -> Option<Value> {
+        let table = flow.findings.table_of(&method.receiver);
+        if table.is_some_and(|table| flow.catalog.tables[table].library == Library::Diesel) {
+            return None;
+        }
+        writes::method(flow, method)
+            .or_else(|| sea_query::method(flow, method))
+            .or_else(|| reads::method(flow, method))
+            .or_else(|| joins::method(flow, method))
+            .or_else(|| active_models::method(flow, method))
+            .or_else(|| routes::method(method))
+    }
+
+    fn is_method_call(&self, call: &Call<'_>) -> bool {
+        match &call.owner {
+            Some(Value::Foreign(name)) => {
+                name.ends_with("Trait")
+                    || matches!(name.as_str(), "QueryFilter" | "QuerySelect" | "QueryOrder")
+            }
+            Some(Value::Active(_) | Value::Model { .. } | Value::Unknown) => {
+                call.arguments.len() == 2 && writes::is_model_write(call.name)
+            }
+            _ => false,
+        }
+    }
+
+    fn has_table(&self, _catalog: &Catalog<'_>, value: &Value) -> bool {
+        value.entity().is_some()
+    }
+
+    fn field(&self, flow: &mut Flow<'_>, owner: &Value, name: &str) -> Option<Value> {
+        match owner {
+            Value::TypedColumns(table) => Some(column(flow.catalog, *table, name)),
+            Value::Active(model) => {
+                // Any access may set the field, as `model.name.set_if_not_equals(..)` does.
+                active_models::set_field(flow, model.table, name);
+                Some(Value::Unknown)
+            }
+            _ => None,
+        }
+    }
+
+    fn struct_literal(
+        &self,
+        flow: &mut Flow<'_>,
+        declared: &Value,
+        literal: &syn::ExprStruct,
+        rest: &Value,
+    ) -> Option<Value> {
+        let Value::Active(model) = declared else { return None };
+        Some(active_models::active_literal(flow, *model, literal, rest))
+    }
 }
 
 fn item_at(catalog: &Catalog<'_>, path: &[String]) -> Option<Value> {
@@ -64,44 +116,6 @@ fn item_at(catalog: &Catalog<'_>, path: &[String]) -> Option<Value> {
         "Entity" if name == "REVERSE" => Some(Value::Entity(table)),
         _ => None,
     }
-}
-
-pub(super) fn field(flow: &mut Flow<'_>, owner: &Value, name: &str) -> Value {
-    match owner {
-        Value::TypedColumns(table) => column(flow.catalog, *table, name),
-        Value::Active(model) => {
-            // Any access may set the field, as `model.name.set_if_not_equals(..)` does.
-            active_models::set_field(flow, model.table, name);
-            Value::Unknown
-        }
-        _ => Value::Unknown,
-    }
-}
-
-pub(super) fn call(flow: &mut Flow<'_>, call: &Call<'_>) -> Option<Value> {
-    if !flow.catalog.has_sea {
-        return None;
-    }
-    writes::call(flow, call)
-        .or_else(|| reads::call(flow, call))
-        .or_else(|| active_models::call(call))
-        .or_else(|| routes::call(call))
-        .or_else(|| sea_query::call(flow, call))
-}
-
-pub(super) fn method(flow: &mut Flow<'_>, method: &Method<'_>) -> Option<Value> {
-    let table = flow.findings.table_of(&method.receiver);
-    if !flow.catalog.has_sea
-        || table.is_some_and(|table| flow.catalog.tables[table].library == Library::Diesel)
-    {
-        return None;
-    }
-    writes::method(flow, method)
-        .or_else(|| sea_query::method(flow, method))
-        .or_else(|| reads::method(flow, method))
-        .or_else(|| joins::method(flow, method))
-        .or_else(|| active_models::method(flow, method))
-        .or_else(|| routes::method(method))
 }
 
 /// One spelling for the field `bed_id` and the variant `BedId`.

@@ -4,7 +4,7 @@ use syn::{Attribute, Expr, Item, Pat, Stmt};
 
 use super::entities::holds_rows;
 use super::routes::action;
-use super::{spelling, sql_name};
+use super::{SeaOrm, spelling, sql_name};
 use crate::queries::orm::catalog::{Catalog, Library, Scope, attributes, items};
 use crate::queries::orm::flow::Flow;
 use crate::queries::orm::value::{Relation, TableId, Value};
@@ -42,7 +42,7 @@ pub(crate) fn declare_relations(catalog: &mut Catalog<'_>, schema: &Schema) {
     }
     for function in methods(source, "Linked", "link") {
         if let (Some(Value::Own(path)), Value::Route(route)) =
-            (catalog.owner_of(function), Flow::new(catalog, schema, function).run())
+            (catalog.owner_of(function), Flow::new(&[&SeaOrm], catalog, schema, function).run())
         {
             catalog.links.insert(path, route);
         }
@@ -122,7 +122,7 @@ fn declare_arms(catalog: &mut Catalog<'_>, schema: &Schema, function: &Function)
     for arm in &choice.arms {
         if let Pat::Path(variant) = &arm.pat
             && let Some(name) = words(&variant.path).pop()
-            && let Some(relation) = single(Flow::new(catalog, schema, function).value(&arm.body))
+            && let Some(relation) = single(Flow::new(&[&SeaOrm], catalog, schema, function).value(&arm.body))
         {
             add(catalog, &name, relation, true);
         }
@@ -131,7 +131,7 @@ fn declare_arms(catalog: &mut Catalog<'_>, schema: &Schema, function: &Function)
 
 fn declare_related(catalog: &mut Catalog<'_>, schema: &Schema, function: &Function) {
     let Some(Value::Entity(table)) = catalog.owner_of(function) else { return };
-    let Some(last) = single(Flow::new(catalog, schema, function).run()) else { return };
+    let Some(last) = single(Flow::new(&[&SeaOrm], catalog, schema, function).run()) else { return };
     let target = last.to;
     // If the last step starts at another table, that is the junction.
     let route = if last.from == table { vec![last] } else { vec![Relation::between(table, last.from), last] };
@@ -140,7 +140,7 @@ fn declare_related(catalog: &mut Catalog<'_>, schema: &Schema, function: &Functi
 
 /// The step to the junction is already known, except for its custom condition.
 fn declare_via(catalog: &mut Catalog<'_>, schema: &Schema, function: &Function) {
-    let Some(via) = single(Flow::new(catalog, schema, function).run()) else { return };
+    let Some(via) = single(Flow::new(&[&SeaOrm], catalog, schema, function).run()) else { return };
     for route in catalog.tables[via.from].related.values_mut() {
         if let [first, _] = route.as_mut_slice()
             && first.to == via.to
