@@ -11,7 +11,8 @@ use std::fs;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-/// The name, the crate root and one module of a service in each style. Each copy of the module gets its own `NUMBER`.
+/// The name, the crate root and one module of a service in each style. Each copy of the module gets its own
+/// `NUMBER`.
 const STYLES: &[(&str, &str, &str)] = &[
     ("sqlx", "", include_str!("sqlx.txt")),
     ("Diesel", DIESEL_ROOT, include_str!("diesel.txt")),

@@ -1,7 +1,7 @@
 //! Replaces the calls of the program's own `macro_rules!` with their code.
 //!
-//! A call stays if its macro is ambiguous, if no rule matches, or if it exceeds a limit. Later steps then treat it as
-//! a use of everything in the macro's definition.
+//! A call stays if its macro is ambiguous, if no rule matches, or if it exceeds a limit. Later steps then
+//! treat it as a use of everything in the macro's definition.
 
 mod definitions;
 mod matching;

@@ -1,7 +1,7 @@
 //! What the check finds in each function in `cases/`.
 //!
-//! A `// =>` comment says what the next function reads (`R`), inserts (`I`), updates (`U`) and deletes (`D`). A table
-//! without a list stands for all its columns. `?read` and `?write` mean "not understood".
+//! A `// =>` comment says what the next function reads (`R`), inserts (`I`), updates (`U`) and deletes (`D`).
+//! A table without a list stands for all its columns. `?read` and `?write` mean "not understood".
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;

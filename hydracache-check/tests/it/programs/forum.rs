@@ -1,4 +1,5 @@
-//! Cached reads whose queries are in a `store` crate, which each test supplies. Only the check sees those calls.
+//! Cached reads whose queries are in a `store` crate, which each test supplies. Only the check sees those
+//! calls.
 
 use hydracache::cached;
 
