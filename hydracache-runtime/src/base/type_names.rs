@@ -9,6 +9,13 @@ pub(crate) fn without_modules(name: &str, separator: &str) -> String {
         .collect()
 }
 
+/// Whether values of the type with this name can contain a struct of the program. `Arc<Vec<f32>>` cannot.
+pub(crate) fn may_contain_structs(type_name: &str) -> bool {
+    let is_standard = |path: &str| ["core::", "alloc::", "std::"].iter().any(|name| path.starts_with(name));
+    let mut words = type_name.split(['<', '>', '(', ')', '[', ']', ',', ';', ' ', '&']);
+    words.any(|word| word == "dyn" || (word.contains("::") && !is_standard(word)))
+}
+
 /// For a generic type of the standard library: its bare name, and the text after its `<`.
 pub(crate) fn generic_of_std(name: &str) -> Option<(&str, &str)> {
     if !is_of_std(name) {

@@ -8,6 +8,7 @@ mod links;
 mod production;
 mod race;
 mod skipped_fields;
+mod skipped_handles;
 mod views;
 
 use std::collections::HashMap;
