@@ -49,7 +49,7 @@ impl AtCommit {
         let wait = if awaits { quote!(wait().await) } else { quote!(wait_blocking()) };
         let late = Pending::late(args, span);
         // The temporaries of the targets end before the wait, because they need not be `Send`.
-        let add = quote_spanned!(span=> let __added = __guard.add(#late); __added.#wait;);
+        let add = quote_spanned!(span=> let __added = __guard.succeed(#late); __added.#wait;);
         // Like a commit that has failed, an async write does not wait after an error.
         let end = if signature.is_async() { quote!(fire) } else { quote!(wait_blocking) };
         let after_err = quote_spanned!(span=> __guard.#fail().#end(););

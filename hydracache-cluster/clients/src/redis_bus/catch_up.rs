@@ -48,7 +48,7 @@ struct Requests {
     link: Option<Arc<Link>>,
     /// How many further requests assume that the cache is far behind. Looking nearby first would cost those a
     /// second round trip.
-    busy_requests: u32,
+    busy_for: u32,
     /// The last request took at most [`QUICK`].
     was_quick: bool,
 }
@@ -63,7 +63,7 @@ pub(super) fn start(
     let applied = subscription.applied.subscribe();
     let alarm = Arc::clone(&subscription.alarm);
     let requests =
-        Requests { shared, applied: applied.clone(), alarm, link: None, busy_requests: 0, was_quick: false };
+        Requests { shared, applied: applied.clone(), alarm, link: None, busy_for: 0, was_quick: false };
     background.spawn(requests.answer(calls));
     Arc::new(Calls { waiting, applied, progress: subscription.progress.clone() })
 }
@@ -125,8 +125,7 @@ impl Requests {
                 }
             };
             let is_far_behind = end.is_some_and(|end| end.saturating_sub(from.place.number) >= NEARBY / 2);
-            self.busy_requests =
-                if is_far_behind { BUSY_REQUESTS } else { self.busy_requests.saturating_sub(1) };
+            self.busy_for = if is_far_behind { BUSY_REQUESTS } else { self.busy_for.saturating_sub(1) };
             // The reader would notice the loss only when its read has blocked for a second.
             if end.is_none() && *self.applied.borrow() == from {
                 self.alarm.notify_waiters();
@@ -176,7 +175,7 @@ impl Requests {
             link.identify().await?;
         }
         if self.was_quick
-            && self.busy_requests == 0
+            && self.busy_for == 0
             && let Some(end) = self.shared.nearby_end(link, from).await?
         {
             return Ok(Some(end));

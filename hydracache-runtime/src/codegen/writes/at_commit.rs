@@ -99,11 +99,11 @@ impl CommitGuard {
     }
 
     /// Adds all invalidations after the write, with those that are known only now.
-    pub fn add(mut self, of_result: impl IntoIterator<Item = PendingInvalidation>) -> AfterCommit {
-        self.succeed(&Vec::from_iter(of_result))
+    pub fn succeed(mut self, of_result: impl IntoIterator<Item = PendingInvalidation>) -> AfterCommit {
+        self.add_result(&Vec::from_iter(of_result))
     }
 
-    fn succeed(&mut self, of_result: &[PendingInvalidation]) -> AfterCommit {
+    fn add_result(&mut self, of_result: &[PendingInvalidation]) -> AfterCommit {
         let Some(running) = self.running.take() else { return AfterCommit(None) };
         let mut all = mem::take(&mut self.held);
         all.extend_from_slice(of_result);
