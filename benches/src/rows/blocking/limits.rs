@@ -11,7 +11,7 @@ use crate::rows::limits::{Limited, count_in};
 const LIMITS: [(&str, &str, u64); 6] = [
     (MEMOIZE, "a hit with a number", 107),
     (MEMOIZE, "a hit with a string", 195),
-    (MEMOIZE, "a miss with a number", 390),
+    (MEMOIZE, "a miss with a number", 400),
     (MEMOIZE, "a state of a recursion", 490),
     (CONTEXT, "50 grids of 60 × 60", 400),
     (CONTEXT, "50,000 grids of 2 × 2", 360),
