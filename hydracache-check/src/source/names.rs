@@ -3,7 +3,7 @@
 use std::cell::RefCell;
 use std::collections::{HashMap, HashSet};
 
-use syn::{Item, UseTree};
+use syn::{Item, UseTree, Visibility};
 
 use super::{ItemPath, ModuleId, Source, name_of, words};
 
@@ -12,6 +12,8 @@ use super::{ItemPath, ModuleId, Source, name_of, words};
 pub(super) struct Scope {
     declared: HashSet<String>,
     imports: HashMap<String, Vec<Vec<String>>>,
+    /// The imports with a `pub`. Only the module and its descendants see the others.
+    exported: HashSet<String>,
     pub(super) globs: Vec<Vec<String>>,
 }
 
@@ -28,10 +30,11 @@ pub(super) struct Resolved {
 impl Scope {
     pub(super) fn declare(&mut self, item: &Item) {
         let name = match item {
-            Item::Use(import) => return self.import(&import.tree, Vec::new()),
+            Item::Use(import) => return self.import(&import.tree, Vec::new(), &import.vis),
             Item::Type(alias) => {
                 if let syn::Type::Path(target) = &*alias.ty {
                     self.imports.entry(name_of(&alias.ident)).or_default().push(words(&target.path));
+                    self.exported.insert(name_of(&alias.ident));
                 }
                 &alias.ident
             }
@@ -47,14 +50,14 @@ impl Scope {
         self.declared.insert(name_of(name));
     }
 
-    fn import(&mut self, tree: &UseTree, mut path: Vec<String>) {
+    fn import(&mut self, tree: &UseTree, mut path: Vec<String>, visibility: &Visibility) {
         let (name, alias) = match tree {
             UseTree::Path(step) => {
                 path.push(name_of(&step.ident));
-                return self.import(&step.tree, path);
+                return self.import(&step.tree, path, visibility);
             }
             UseTree::Group(group) => {
-                return group.items.iter().for_each(|tree| self.import(tree, path.clone()));
+                return group.items.iter().for_each(|tree| self.import(tree, path.clone(), visibility));
             }
             UseTree::Glob(_) => return self.globs.push(path),
             UseTree::Name(leaf) => (&leaf.ident, None),
@@ -64,6 +67,9 @@ impl Scope {
             path.push(name_of(name));
         }
         if let Some(name) = alias.or_else(|| path.last().cloned()) {
+            if *visibility != Visibility::Inherited {
+                self.exported.insert(name.clone());
+            }
             self.imports.entry(name).or_default().push(path);
         }
     }
@@ -79,7 +85,7 @@ impl Source {
         if let Some(known) = self.resolved.paths.borrow().get(&key) {
             return known.clone();
         }
-        let found = Search { source: self, open: Vec::new() }.path(module, path, true);
+        let found = Search { source: self, followed: HashMap::new() }.path(module, path, true);
         self.resolved.paths.borrow_mut().insert(key, found.clone());
         found
     }
@@ -102,7 +108,11 @@ impl Source {
         self.resolved.globs.borrow_mut().insert(module, Vec::new());
         let scope = &self.modules[module];
         for glob in &scope.scope.globs {
-            all.extend(Search { source: self, open: Vec::new() }.path(module, glob, scope.outer.is_some()));
+            all.extend(Search { source: self, followed: HashMap::new() }.path(
+                module,
+                glob,
+                scope.outer.is_some(),
+            ));
             self.resolved.globs.borrow_mut().insert(module, all.clone());
         }
         all
@@ -130,8 +140,9 @@ impl Source {
 
 struct Search<'a> {
     source: &'a Source,
-    /// The imports that are being followed. `use users::users` must not follow itself.
-    open: Vec<(ModuleId, String)>,
+    /// The targets of each import, which is followed only once. They are empty until then, because `use users::users`
+    /// must not follow itself.
+    followed: HashMap<(ModuleId, String), Vec<ItemPath>>,
 }
 
 #[derive(Default)]
@@ -178,7 +189,7 @@ impl Search<'_> {
         while let Some(current) = scope
             && found.declared.is_empty()
         {
-            self.look_up(current, name, &mut found);
+            self.look_up(current, &self.source.modules[module].path, name, &mut found);
             scope = self.source.modules[current].outer;
         }
         let as_written = vec![name.to_owned()];
@@ -210,25 +221,34 @@ impl Search<'_> {
     fn inside(&mut self, parent: &[String], name: &str) -> Found {
         let mut found = Found::default();
         for &module in self.source.modules_at(parent) {
-            self.look_up(module, name, &mut found);
+            self.look_up(module, parent, name, &mut found);
         }
         found
     }
 
-    fn look_up(&mut self, id: ModuleId, name: &str, found: &mut Found) {
+    fn follow(&mut self, module: ModuleId, name: &str, imports: &[Vec<String>]) -> Vec<ItemPath> {
+        let key = (module, name.to_owned());
+        if let Some(known) = self.followed.get(&key) {
+            return known.clone();
+        }
+        self.followed.insert(key.clone(), Vec::new());
+        let targets: Vec<_> =
+            imports.iter().flat_map(|import| self.path(module, import, import.len() == 1)).collect();
+        self.followed.insert(key, targets.clone());
+        targets
+    }
+
+    /// `origin` is the module whose globs have led here.
+    fn look_up(&mut self, id: ModuleId, origin: &[String], name: &str, found: &mut Found) {
         if !found.searched.insert(id) {
             return;
         }
         let module = &self.source.modules[id];
         let before = found.declared.len();
         if let Some(imports) = module.scope.imports.get(name)
-            && !self.open.iter().any(|(open, imported)| *open == id && imported == name)
+            && (origin.starts_with(&module.path) || module.scope.exported.contains(name))
         {
-            self.open.push((id, name.to_owned()));
-            for import in imports {
-                found.declared.extend(self.path(id, import, import.len() == 1));
-            }
-            self.open.pop();
+            found.declared.extend(self.follow(id, name, imports));
         }
         let own = child(&module.path, name);
         // A module does not hide a function with its name, as after `mod save; pub use save::*;`.
@@ -240,7 +260,7 @@ impl Search<'_> {
         for glob in self.source.globs(id).iter().filter(|glob| !hides_globs || **glob == own) {
             found.possible.push(child(glob, name));
             for &imported in self.source.modules_at(glob) {
-                self.look_up(imported, name, found);
+                self.look_up(imported, origin, name, found);
             }
         }
     }
