@@ -3,7 +3,7 @@
 use hydracache_runtime::check_support::Row;
 
 use crate::program::{Invalidations, Program, Read};
-use crate::queries::effects::{ALL, Change, Kind, Use, overlap};
+use crate::queries::effects::{ALL, Change, Kind, Task, Use, overlap};
 use crate::source::FunctionId;
 
 #[derive(Clone)]
@@ -41,10 +41,10 @@ impl<'a> Concern<'a> {
         rows.max().unwrap_or(Row::Contained)
     }
 
-    pub(super) fn is_covered_by(&self, program: &Program, function: FunctionId) -> bool {
+    pub(super) fn is_covered_by(&self, program: &Program, function: FunctionId, task: Option<&Task>) -> bool {
         // A loader that writes, as in "find or create", returns what it has written.
-        function == self.read
-            || program.invalidations(function).any(|write| self.is_invalidated_by(program, write))
+        (function == self.read && task.is_none())
+            || program.invalidations_in(function, task).any(|write| self.is_invalidated_by(program, write))
     }
 
     fn is_invalidated_by(&self, program: &Program, write: &Invalidations) -> bool {

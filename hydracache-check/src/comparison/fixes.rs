@@ -250,7 +250,7 @@ impl Choice<'_> {
     }
 
     fn tags_of_write(&self) -> impl Iterator<Item = &str> {
-        self.program.invalidations(self.gap.responsible).flat_map(|write| &write.tags).map(String::as_str)
+        self.gap.invalidations(self.program).flat_map(|write| &write.tags).map(String::as_str)
     }
 
     fn is_name_of_table(&self, name: &str) -> bool {

@@ -12,8 +12,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use self::concern::Concern;
 pub(crate) use self::fixes::{Fix, fixes};
 use crate::exceptions::{Allowed, Exceptions};
-use crate::program::Program;
-use crate::queries::effects::{Change, Kind};
+use crate::program::{Invalidations, Program};
+use crate::queries::effects::{Change, Kind, Task};
 use crate::source::FunctionId;
 
 /// A change that leaves a read stale.
@@ -23,7 +23,16 @@ pub(crate) struct Gap<'a> {
     pub(crate) line: usize,
     /// The function that should invalidate: the write, or one of its callers.
     pub(crate) responsible: FunctionId,
+    /// The task in which the responsible function runs the write.
+    pub(crate) task: Option<&'a Task>,
     pub(crate) concern: Concern<'a>,
+}
+
+impl Gap<'_> {
+    /// What the responsible function already invalidates after the write.
+    pub(crate) fn invalidations<'p>(&self, program: &'p Program) -> impl Iterator<Item = &'p Invalidations> {
+        program.invalidations_in(self.responsible, self.task)
+    }
 }
 
 pub(crate) fn gaps<'a>(program: &Program<'a>, exceptions: &Exceptions) -> Vec<Gap<'a>> {
@@ -33,11 +42,20 @@ pub(crate) fn gaps<'a>(program: &Program<'a>, exceptions: &Exceptions) -> Vec<Ga
         for statement in &effects.statements {
             for change in &statement.changes {
                 for &read in readers.get(&*change.table).into_iter().flatten() {
-                    let Some((concern, open)) = compare(program, exceptions, write, change, read) else {
+                    let Some((concern, open)) =
+                        compare(program, exceptions, write, statement.line, change, read)
+                    else {
                         continue;
                     };
                     for responsible in coverage::responsible(program, write, &open) {
-                        gaps.push(Gap { write, line: statement.line, responsible, concern: concern.clone() });
+                        let task = open.tasks.get(&responsible).copied();
+                        gaps.push(Gap {
+                            write,
+                            line: statement.line,
+                            responsible,
+                            task,
+                            concern: concern.clone(),
+                        });
                     }
                 }
             }
@@ -62,11 +80,14 @@ fn compare<'a>(
     program: &Program<'a>,
     exceptions: &Exceptions,
     write: FunctionId,
+    line: usize,
     change: &Change,
     read: FunctionId,
-) -> Option<(Concern<'a>, BTreeSet<FunctionId>)> {
+) -> Option<(Concern<'a>, coverage::Open<'a>)> {
     let concern = Concern::of(program, change, read)?;
-    let open = coverage::open_callers(program, write, |function| concern.is_covered_by(program, function))?;
+    let open = coverage::open_callers(program, write, line, |function, task| {
+        concern.is_covered_by(program, function, task)
+    })?;
     if exceptions.allows(&Allowed::Read(read)) || exceptions.allows(&Allowed::Table(change.table.clone())) {
         return None;
     }
@@ -78,9 +99,9 @@ fn compare<'a>(
         });
     }
     let concern = Concern::of(program, &rest, read)?;
-    let open = coverage::open_callers(program, write, |function| {
-        !open.contains(&function)
-            || concern.is_covered_by(program, function)
+    let open = coverage::open_callers(program, write, line, |function, task| {
+        !open.functions.contains(&function)
+            || concern.is_covered_by(program, function, task)
             || exceptions.allows(&Allowed::Write(function))
             || exceptions.allows(&Allowed::Pair { write: function, read })
     })?;

@@ -16,6 +16,8 @@ pub(crate) struct Graph {
     pub(crate) writing: BTreeSet<FunctionId>,
     /// The same for any statement.
     pub(crate) querying: BTreeSet<FunctionId>,
+    /// The methods that are assumed to get each call through their trait.
+    pub(crate) decorators: BTreeSet<FunctionId>,
 }
 
 /// The starting points, and everything that repeated steps lead to.
@@ -51,6 +53,7 @@ impl Graph {
             }
         }
         add_possible_callers(source, effects, &mut callers);
+        let decorators = route_through_decorators(source, effects, attributes, &mut callers);
         let with_callers = |is_wanted: fn(&Statement) -> bool| {
             let own = (0..effects.len()).filter(|&id| effects[id].statements.iter().any(is_wanted));
             reachable(own, |id| callers[id].clone())
@@ -60,7 +63,8 @@ impl Graph {
                 || statement.doubts.iter().any(|doubt| matches!(doubt, Doubt::Write { .. }))
         });
         let querying = with_callers(|_| true);
-        let mut graph = Self { callers, entry_points, invalidating: Vec::new(), writing, querying };
+        let mut graph =
+            Self { callers, entry_points, invalidating: Vec::new(), writing, querying, decorators };
         graph.add_uncalled();
         graph.add_invalidating(source, effects, attributes);
         graph
@@ -115,4 +119,32 @@ fn add_possible_callers(source: &Source, effects: &[Effects], callers: &mut [Vec
             callers[id].extend(calls.into_iter().flatten().filter(|caller| **caller != id));
         }
     }
+}
+
+/// A decorator invalidates around another implementation of its own trait method. A call that may mean either
+/// goes through the decorator. Returns the decorators that have taken such a call.
+fn route_through_decorators(
+    source: &Source,
+    effects: &[Effects],
+    attributes: &Attributes,
+    callers: &mut [Vec<FunctionId>],
+) -> BTreeSet<FunctionId> {
+    let mut used = BTreeSet::new();
+    for (inner, callers) in source.functions.iter().zip(callers).filter(|(inner, _)| inner.of_trait.is_some())
+    {
+        let mut decorators = callers.clone();
+        decorators.retain(|id| {
+            let outer = &source.functions[*id];
+            outer.name == inner.name && outer.of_trait == inner.of_trait && attributes.writes.contains_key(id)
+        });
+        callers.retain(|caller| {
+            let called = decorators
+                .iter()
+                .copied()
+                .find(|id| !decorators.contains(caller) && effects[*caller].callees.contains(id));
+            used.extend(called);
+            called.is_none()
+        });
+    }
+    used
 }

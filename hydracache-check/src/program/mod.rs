@@ -20,7 +20,7 @@ use self::graph::Graph;
 pub(crate) use self::graph::reachable;
 use self::names::Names;
 pub(crate) use self::reads::Read;
-use crate::queries::effects::Effects;
+use crate::queries::effects::{Effects, Task};
 use crate::schema::Schema;
 use crate::source::{FunctionId, Source};
 
@@ -44,7 +44,22 @@ impl<'a> Program<'a> {
 
     /// What the function invalidates, by itself or through helpers.
     pub(crate) fn invalidations(&self, function: FunctionId) -> impl Iterator<Item = &Invalidations> {
-        self.graph.invalidating[function].iter().map(|id| &self.attributes.writes[id])
+        self.invalidations_in(function, None)
+    }
+
+    /// The same, but with a task only what that task invalidates.
+    pub(crate) fn invalidations_in(
+        &self,
+        function: FunctionId,
+        task: Option<&Task>,
+    ) -> impl Iterator<Item = &Invalidations> {
+        let invalidating = &self.graph.invalidating;
+        let counting = invalidating[function].iter().filter(move |&&id| match task {
+            None => true,
+            Some(task) if id == function => task.has_invalidation,
+            Some(task) => task.callees.iter().any(|&callee| invalidating[callee].contains(&id)),
+        });
+        counting.map(|id| &self.attributes.writes[id])
     }
 
     pub(crate) fn file_of(&self, function: FunctionId) -> &'a str {

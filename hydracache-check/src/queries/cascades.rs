@@ -60,6 +60,7 @@ impl<'a> Cascades<'a> {
     fn add_generated_columns(&self, change: &mut Change) {
         let Kind::Update(set) = &mut change.kind else { return };
         let Some(table) = self.schema.tables.get(&change.table) else { return };
+        set.extend(table.timestamps.iter().cloned());
         while let Some((column, _)) =
             table.generated.iter().find(|(column, inputs)| !set.contains(*column) && !inputs.is_disjoint(set))
         {

@@ -2,6 +2,7 @@
 //! schema.
 
 use std::collections::BTreeSet;
+use std::ops::RangeInclusive;
 
 use crate::source::{FunctionId, ItemPath};
 
@@ -25,13 +26,13 @@ pub(crate) fn overlap(one: &Names, other: &Names) -> bool {
 pub(crate) struct Use {
     pub(crate) table: String,
     pub(crate) columns: Names,
-    /// The columns in its `WHERE`.
+    /// The columns in its `WHERE`, `HAVING` or `ON`.
     pub(crate) filters: Names,
     /// The columns that must equal a parameter.
     pub(crate) selectors: Names,
     /// The query finds the row by its primary key, so a new row does not concern it.
     pub(crate) by_key: bool,
-    /// The outermost `WHERE` filters on this table, so its rows decide which rows the result has.
+    /// The outermost query filters on this table, so its rows decide which rows the result has.
     pub(crate) chooses_rows: bool,
 }
 
@@ -111,13 +112,22 @@ pub(crate) enum Transaction {
     OfDbCache(String),
 }
 
+/// A spawned task that its function does not wait for, or a worker's loop. An invalidation at the function's
+/// return would come too early, or never.
+#[derive(Clone, Debug)]
+pub(crate) struct Task {
+    pub(crate) lines: RangeInclusive<usize>,
+    pub(crate) callees: BTreeSet<FunctionId>,
+    pub(crate) has_invalidation: bool,
+}
+
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Effects {
     pub(crate) statements: Vec<Statement>,
     pub(crate) callees: BTreeSet<FunctionId>,
     /// Functions that it passes as values, as to a router.
     pub(crate) passed: BTreeSet<FunctionId>,
-    /// Callees that it calls through `uncached` or inside `untracked`.
+    /// Callees that it calls through `uncached`, inside `untracked`, or in a task that the cache does not track.
     pub(crate) untracked: BTreeSet<FunctionId>,
     /// The name and number of arguments of each method call that several types could answer.
     pub(crate) ambiguous: BTreeSet<(String, usize)>,
@@ -125,4 +135,5 @@ pub(crate) struct Effects {
     pub(crate) shares_entries_of: Option<FunctionId>,
     pub(crate) invalidations: Vec<Invalidation>,
     pub(crate) transaction: Transaction,
+    pub(crate) tasks: Vec<Task>,
 }

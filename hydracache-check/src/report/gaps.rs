@@ -6,7 +6,7 @@ use super::join;
 use crate::comparison::{Fix, Gap, fixes};
 use crate::program::Program;
 use crate::queries::effects::{ALL, Change, Kind, Transaction};
-use crate::source::{FunctionId, FunctionKind};
+use crate::source::FunctionKind;
 
 pub(super) fn describe(program: &Program, gaps: &[Gap]) -> Vec<String> {
     let name = |function| program.names.shortest(function);
@@ -67,11 +67,15 @@ fn action(Change { table, kind, cascade_of }: &Change) -> String {
 fn advice(program: &Program, gap: &Gap) -> Vec<String> {
     let mut lines = Vec::new();
     let mut seen = BTreeSet::new();
-    let tags =
-        program.invalidations(gap.responsible).flat_map(|write| &write.tags).filter(|tag| seen.insert(*tag));
+    let tags = gap.invalidations(program).flat_map(|write| &write.tags).filter(|tag| seen.insert(*tag));
     let tags = join(tags.map(|tag| tag.replace("{}", "{..}")), ", ");
     if !tags.is_empty() {
         lines.push(format!("  its tags: {tags}"));
+    }
+    if gap.task.is_some() {
+        lines.push(
+            "  the write runs in a task or a worker's loop, so it must be invalidated there".to_owned(),
+        );
     }
     for (label, fix) in ["fix", "or"].into_iter().zip(fixes(program, gap)) {
         lines.push(format!("  {label}: {}", word_fix(program, gap, fix)));
@@ -81,7 +85,7 @@ fn advice(program: &Program, gap: &Gap) -> Vec<String> {
 
 fn word_fix(program: &Program, gap: &Gap, fix: Fix) -> String {
     let name = |function| program.names.shortest(function);
-    let write = Write::of(program, gap.responsible);
+    let write = Write::of(program, gap);
     let price = format!("which reloads every value of `{}`", name(gap.concern.read));
     match fix {
         Fix::Exact(tags) => write.add_tags(&tags),
@@ -117,13 +121,18 @@ enum Style<'a> {
 }
 
 impl<'a> Write<'a> {
-    fn of(program: &Program<'a>, function: FunctionId) -> Self {
+    fn of(program: &Program<'a>, gap: &Gap) -> Self {
+        let function = gap.responsible;
         let name = format!("`{}`", program.names.shortest(function));
         let own = program.attributes.writes.get(&function);
         let is_annotated =
             own.is_some_and(|write| write.attributes.iter().any(|attribute| !attribute.puts()));
         let is_function = program.source.functions[function].kind == FunctionKind::Function;
         match &program.effects[function].transaction {
+            _ if gap.task.is_some() => Self {
+                name: format!("a new function that {name} calls to write and commit"),
+                style: Style::NewAttribute,
+            },
             _ if is_annotated => Self { name, style: Style::ExistingAttribute },
             _ if !is_function => {
                 Self { name: format!("each function that uses {name}"), style: Style::NewAttribute }

@@ -46,8 +46,11 @@ fn without_query(program: &Program) -> BTreeSet<String> {
 
 fn trusted(program: &Program) -> BTreeSet<String> {
     let writes = program.attributes.writes.iter();
+    let decorators =
+        program.graph.decorators.iter().map(|&id| format!("{} (decorator)", program.names.shortest(id)));
     writes
         .filter_map(|(&id, write)| Some(format!("{} ({})", program.names.shortest(id), write.trusted?)))
+        .chain(decorators)
         .collect()
 }
 

@@ -11,6 +11,8 @@ pub(crate) struct Table {
     pub(crate) references: Vec<Reference>,
     /// The words in the expression of each generated column.
     pub(crate) generated: BTreeMap<String, BTreeSet<String>>,
+    /// The columns with MySQL's `ON UPDATE CURRENT_TIMESTAMP`.
+    pub(crate) timestamps: BTreeSet<String>,
     /// The old and new name of each renamed column, in order. A view still has the old one in its text.
     pub(crate) renamed: Vec<(String, String)>,
     /// A dropped table stays until it is created again. Otherwise a script that resets a developer's
@@ -59,6 +61,7 @@ impl Table {
                 ["constraint", given, ..] => name = Some((*given).to_owned()),
                 ["primary", "key", "(", key @ ..] => self.key = names(key),
                 ["primary", "key", ..] => self.key.clone_from(&columns),
+                ["on", "update", "current_timestamp" | "now", ..] => self.timestamps.extend(columns.clone()),
                 ["foreign", "key", rest @ ..] => columns = names(after(rest, &["("])?),
                 ["references", target @ ..] if at > 0 => {
                     // This is the name that PostgreSQL chooses.
@@ -89,7 +92,7 @@ impl Table {
     }
 
     pub(super) fn rename_column(&mut self, old: &str, new: &str) {
-        for columns in self.generated.values_mut().chain([&mut self.columns]) {
+        for columns in self.generated.values_mut().chain([&mut self.columns, &mut self.timestamps]) {
             if columns.remove(old) {
                 columns.insert(new.to_owned());
             }

@@ -47,3 +47,9 @@ fn an_attribute_that_is_not_linked_fails_until_it_is_allowed() {
 fn a_check_that_compares_nothing_fails() {
     assert_contains(&failures(Project::with_code("").alone()), "no cached function has a query");
 }
+
+#[test]
+fn a_call_through_a_trait_goes_through_its_caching_decorator() {
+    assert_eq!(pairs(program("decorated")), "directly>Cached::text Stored::remove>Cached::text");
+    assert_contains(&program("decorated").report().unwrap_err(), "trusted: Cached::edit (decorator)");
+}

@@ -88,3 +88,37 @@ fn an_ambiguous_call_is_listed() {
     let project = Project::with_code(&format!("{STORE} fn f() {{ each(|it| it.execute()); }}"));
     assert_contains(&project.with_club().report().unwrap(), "not followed: the call of `execute` in f");
 }
+
+#[test]
+fn a_method_is_found_on_a_lazy_static_and_on_a_pooled_connection() {
+    let base = r#"trait Tidy { fn tidy(&self); }
+        impl Tidy for PgConnection { fn tidy(&self) { query("delete from badges"); } }
+        fn good(db: &PgConnection) { db.tidy(); cache.invalidate_tag("badges_of:1"); }"#;
+    let cases = [
+        ("lazy_static! { static ref DB: PgConnection = open(); } fn f() { DB.tidy(); }", "f>page"),
+        ("fn f(pool: &PgPool) { pool.acquire().await?.tidy(); }", "f>page"),
+        ("fn f(tx: &mut Transaction) { tx.tidy(); }", "f>page"),
+        ("fn f(page: &Html) { page.tidy(); }", ""),
+    ];
+    assert_cases(&cases, |code| stale_in_club(&format!("{base} {code}")));
+}
+
+#[test]
+fn a_glob_brings_private_imports_only_from_an_ancestor() {
+    let code = "mod one { use crate::store::sessions::wipe; } use one::*; use store::*; fn f() { wipe(db); }";
+    assert_eq!(stale(code), "f>page");
+    assert_eq!(stale("use store::wipe; mod inner { use super::*; fn f() { wipe(db); } }"), "f>page");
+}
+
+/// A search that follows these imports in every order never ends.
+#[test]
+fn many_modules_may_import_from_the_root_that_exports_them() {
+    for import in ["use", "pub use"] {
+        let modules: Vec<_> =
+            (0..30).map(|n| format!("mod m{n} {{ {import} crate::wipe; }} pub use m{n}::*;")).collect();
+        assert_eq!(
+            stale(&format!("{} pub use store::*; fn f() {{ wipe(db); }}", modules.concat())),
+            "f>page"
+        );
+    }
+}

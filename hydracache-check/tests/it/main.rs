@@ -12,3 +12,4 @@ mod project;
 mod rules;
 mod schema;
 mod statements;
+mod tasks;

@@ -1,6 +1,6 @@
 //! Which changes concern a read, and which invalidations cover it.
 
-use crate::project::{Project, assert_cases, assert_contains, stale_in_club};
+use crate::project::{Project, assert_cases, assert_contains, pairs, program, stale_in_club};
 
 #[test]
 fn a_change_concerns_only_the_reads_that_it_can_affect() {
@@ -102,4 +102,27 @@ fn each_caller_must_be_covered() {
         ("fn other(write: Writer) { send(write); write(); }", ""),
     ];
     assert_cases(&cases, |more| stale_in_club(&format!("{base} {more}")));
+}
+
+#[test]
+fn each_kind_of_condition_can_bring_a_row_into_a_narrowed_list() {
+    let stale = "f>playlist";
+    let cases = [
+        ("where id in (select song_id from picks where list_id = ?); insert into picks values (1, 1)", stale),
+        ("join picks p on p.song_id = s.id and p.list_id = ?; insert into picks values (1, 1)", stale),
+        ("join picks p on p.song_id = s.id where p.list_id = ?; update picks set song_id = 1", stale),
+        ("join bands b on b.id = band_id and plays > 9; update songs set plays = 10", stale),
+        ("group by id having sum(plays) > 9; update songs set plays = 10", stale),
+        ("left join picks p on p.song_id = s.id where s.list_id = ?; insert into picks values (1, 1)", ""),
+        ("join bands b on b.id = band_id where list_id = ?; update songs set band_id = 1", ""),
+        ("left join bands b on b.id = band_id and plays > 9; update songs set plays = 10", ""),
+    ];
+    assert_cases(&cases, |case| {
+        let (clauses, write) = case.split_once("; ").unwrap();
+        let project = Project::with_code(&format!(
+            r#"fn load() {{ query("select s.* from songs s {clauses}"); }}
+            fn f() {{ query("{write}"); cache.invalidate_tag("song:1"); }}"#
+        ));
+        pairs(program("songs").directory(project.path()))
+    });
 }

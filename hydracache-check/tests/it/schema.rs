@@ -136,3 +136,10 @@ fn a_missing_schema_fails_until_it_is_allowed() {
     assert_contains(&failures(program("club")), "no `CREATE TABLE` was found, so cascades are unknown");
     program("club").allow_no_schema("it has no foreign keys").run();
 }
+
+#[test]
+fn each_update_changes_an_automatic_timestamp() {
+    let schema = "create table a (x int, b_id int references b on update cascade, at timestamp on update current_timestamp)";
+    let project = Project::of(&[("1.sql", schema), ("lib.rs", r#"fn f() { query("update a set x = 1"); }"#)]);
+    assert_eq!(project.facts(), "updates a.at, updates a.x");
+}

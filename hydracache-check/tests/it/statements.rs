@@ -116,3 +116,15 @@ fn messages_and_migrations_are_not_writes() {
     ];
     assert_cases(&cases.map(|body| (body, "")), of_body);
 }
+
+#[test]
+fn a_statement_in_several_strings_is_joined_or_listed() {
+    let cases = [
+        (r#"query(&["update a", "set x = 1"].join(" "))"#, "updates a.x"),
+        (r#"query(&["update a ", changes].concat())"#, "updates a.*"),
+        (r#"query(&["delete from a", "delete from b"].join(";"))"#, "deletes a, deletes b"),
+        (r#"query(&format!("{} where y = 1", start()))"#, "unknown read"),
+        (r#"query(&format!("{sql} order by y"))"#, "unknown read"),
+    ];
+    assert_cases(&cases, of_body);
+}

@@ -2,6 +2,7 @@
 
 use std::mem;
 
+use syn::spanned::Spanned;
 use syn::visit::{self, Visit};
 use syn::{BinOp, Expr, ExprCall, ExprMethodCall, Pat, Stmt};
 
@@ -9,9 +10,10 @@ use super::calls::{Callees, Usage};
 use super::index::Index;
 use super::scope::{Scope, Types};
 use super::strings::{Strings, is_builder};
+use super::tasks::is_worker_loop;
 use super::text::{arguments, without_conversions};
 use super::transactions::{begins_db_cache_transaction, transaction_of_call};
-use crate::queries::effects::{Effects, Invalidation, Transaction};
+use crate::queries::effects::{Effects, Invalidation, Task, Transaction};
 use crate::schema::Schema;
 use crate::source::{Function, FunctionId, FunctionKind, last_word, macro_contents, name_of, words};
 
@@ -48,7 +50,8 @@ pub(super) fn read(index: &Index, function: &Function, schema: &Schema) -> Effec
         shares_entries_of: shared.and_then(|path| scope.functions_at(&words(&path), None).pop()),
         ..Effects::default()
     };
-    let mut body = Body { scope, effects, strings: Strings::default(), is_untracked: false };
+    let mut body =
+        Body { scope, effects, strings: Strings::default(), is_untracked: false, has_begun: false };
     body.visit_block(&function.body);
     Effects { statements: body.strings.into_statements(&body.scope, schema), ..body.effects }
 }
@@ -58,6 +61,8 @@ struct Body<'a> {
     effects: Effects,
     strings: Strings,
     is_untracked: bool,
+    /// Whether it has called `begin`.
+    has_begun: bool,
 }
 
 impl Body<'_> {
@@ -74,6 +79,11 @@ impl Body<'_> {
             Expr::Closure(closure) if closure.inputs.is_empty() => self.visit_holes(&closure.body),
             _ if self.scope.text_of(expr).is_none() => self.visit_expr(expr),
             Expr::Macro(call) => arguments(&call.mac).iter().for_each(|part| self.visit_holes(part)),
+            Expr::MethodCall(joined) => {
+                if let Expr::Array(parts) = &*joined.receiver {
+                    parts.elems.iter().for_each(|part| self.visit_holes(part));
+                }
+            }
             Expr::Binary(sum) => {
                 self.visit_holes(&sum.left);
                 self.visit_holes(&sum.right);
@@ -126,7 +136,7 @@ impl Body<'_> {
         self.add_callees(&self.scope.functions_at(&path, Some(call.args.len())));
         self.add_handle_call(&self.scope.handles_at(parent), name);
 
-        let is_untracked = self.is_untracked || matches!(&**name, "untracked" | "untracked_sync");
+        let is_untracked = self.scope.hides_reads(&path).unwrap_or(self.is_untracked);
         let outside = mem::replace(&mut self.is_untracked, is_untracked);
         call.args.iter().for_each(|argument| self.visit_expr(argument));
         self.is_untracked = outside;
@@ -135,6 +145,7 @@ impl Body<'_> {
     fn visit_method_call(&mut self, call: &ExprMethodCall, usage: Usage) {
         self.visit_expr(&call.receiver);
         let name = name_of(&call.method);
+        self.has_begun |= name == "begin";
         let handles = self.scope.handles_of(&call.receiver);
         match self.scope.callees_of(call, usage) {
             _ if !handles.is_empty() => self.add_handle_call(&handles, &name),
@@ -157,6 +168,32 @@ impl Body<'_> {
     }
 
     fn visit_used(&mut self, expr: &Expr, usage: Usage) {
+        // A loop inside a transaction changes nothing before the commit.
+        let is_in_transaction =
+            self.has_begun || !matches!(self.effects.transaction, Transaction::None | Transaction::Possible);
+        if self.scope.detaches(expr, matches!(usage, Usage::Consumed))
+            || (!is_in_transaction && is_worker_loop(expr))
+        {
+            self.visit_task(expr);
+        } else {
+            self.visit_parts(expr, usage);
+        }
+    }
+
+    fn visit_task(&mut self, expr: &Expr) {
+        let outside = mem::take(&mut self.effects.callees);
+        let invalidations = self.effects.invalidations.len();
+        self.visit_parts(expr, Usage::Other);
+        let span = expr.span();
+        self.effects.tasks.push(Task {
+            lines: span.start().line..=span.end().line,
+            callees: self.effects.callees.clone(),
+            has_invalidation: self.effects.invalidations.len() > invalidations,
+        });
+        self.effects.callees.extend(outside);
+    }
+
+    fn visit_parts(&mut self, expr: &Expr, usage: Usage) {
         // A variable's string was added where it was declared.
         let is_variable = self.scope.variable(without_conversions(expr)).is_some() && !is_builder(expr);
         if !is_variable && self.add_string(expr).is_some() {
@@ -190,6 +227,9 @@ impl Body<'_> {
     }
 
     fn visit_binding(&mut self, pattern: &Pat, value: &Expr) {
+        if self.scope.detaches(value, matches!(pattern, Pat::Wild(_))) {
+            return self.visit_task(value);
+        }
         let mut builds = self.add_string(value);
         if builds.is_none() {
             self.visit_expr(value);

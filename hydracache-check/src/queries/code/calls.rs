@@ -141,7 +141,9 @@ impl Scope<'_> {
         let mut found = Vec::new();
         for &id in methods {
             let method = self.index.function(id);
-            if (is_foreign && !may_extend_any_type(method)) || !fits(method) {
+            if (is_foreign && !may_extend_any_type(method) && !extends_connection_of(method, types))
+                || !fits(method)
+            {
                 continue;
             }
             if let Some(&first) = found.first()
@@ -182,4 +184,13 @@ fn may_extend_any_type(method: &Function) -> bool {
     let Some(owner) = &method.owner else { return false };
     method.self_type.is_none()
         || method.outer_generics.type_params().any(|parameter| parameter.ident == owner)
+}
+
+/// Whether it is in a block such as `impl Users for PgConnection`, and the receiver gives a connection.
+fn extends_connection_of(method: &Function, receiver: &Types) -> bool {
+    method.of_trait.is_some()
+        && method.owner.as_ref().is_some_and(|owner| owner.ends_with("Connection"))
+        && has_type(receiver, |name| {
+            ["Pool", "Connection", "Transaction"].iter().any(|end| name.ends_with(end))
+        })
 }

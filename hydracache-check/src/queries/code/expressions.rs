@@ -24,7 +24,12 @@ impl Scope<'_> {
             Expr::Path(path) => match self.variable(expr) {
                 Some(variable) => variable.types.clone(),
                 None if self.functions_at(&words(&path.path), None).is_empty() => {
-                    self.resolve(&words(&path.path))
+                    let mut types = self.resolve(&words(&path.path));
+                    // A static that a macro declares is not a type.
+                    if !last_word(&path.path).contains(char::is_lowercase) {
+                        types.retain(|path| self.index.types.contains_key(path));
+                    }
+                    types
                 }
                 None => Types::new(),
             },

@@ -10,6 +10,7 @@
 //! | `strings.rs` | collects a body's strings, and joins the pieces of a builder |
 //! | `manual.rs` | what a manual invalidation covers |
 //! | `transactions.rs` | who commits |
+//! | `tasks.rs` | which code runs apart from its function |
 //! | `body.rs` | walks a body, and asks the others |
 
 mod body;
@@ -19,6 +20,7 @@ mod index;
 mod manual;
 mod scope;
 mod strings;
+mod tasks;
 mod text;
 mod transactions;
 

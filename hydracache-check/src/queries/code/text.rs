@@ -22,6 +22,7 @@ impl Scope<'_> {
             Expr::Binary(sum) if matches!(sum.op, BinOp::Add(_)) => {
                 Some(self.text_of(&sum.left)? + &self.text_or_hole(&sum.right))
             }
+            Expr::MethodCall(call) => self.joined(call),
             Expr::Macro(call) => match &*last_word(&call.mac.path) {
                 "format" | "format_args" | "formatdoc" | "formatcp" => self.formatted(&arguments(&call.mac)),
                 "concat" | "concatcp" | "indoc" => {
@@ -36,6 +37,18 @@ impl Scope<'_> {
             },
             _ => None,
         }
+    }
+
+    /// The result of `join` or `concat` on an array that begins with a string.
+    fn joined(&self, call: &syn::ExprMethodCall) -> Option<String> {
+        let Expr::Array(parts) = &*call.receiver else { return None };
+        let separator = match &*name_of(&call.method) {
+            "join" => self.text_of(call.args.first()?)?,
+            "concat" => String::new(),
+            _ => return None,
+        };
+        self.text_of(parts.elems.first()?)?;
+        Some(parts.elems.iter().map(|part| self.text_or_hole(part)).collect::<Vec<_>>().join(&separator))
     }
 
     fn text_or_hole(&self, expr: &Expr) -> String {

@@ -44,16 +44,27 @@ pub(super) fn columns_in(condition: &Expr) -> Vec<Column> {
     columns
 }
 
-/// The equalities that hold for each row that passes the condition.
-pub(super) fn equalities(condition: &Expr) -> Vec<Equality> {
-    let equate = |left, right| Vec::from_iter(column(left).map(|column| (column, right)));
+/// The parts that `AND` joins.
+pub(super) fn terms(condition: &Expr) -> Vec<&Expr> {
     match condition {
-        Expr::Nested(inner) => equalities(inner),
+        Expr::Nested(inner) => terms(inner),
         Expr::BinaryOp { left, op: BinaryOperator::And, right } => {
-            let mut all = equalities(left);
-            all.extend(equalities(right));
+            let mut all = terms(left);
+            all.extend(terms(right));
             all
         }
+        _ => vec![condition],
+    }
+}
+
+/// The equalities that hold for each row that passes the condition.
+pub(super) fn equalities(condition: &Expr) -> Vec<Equality> {
+    terms(condition).into_iter().flat_map(equalities_of_term).collect()
+}
+
+fn equalities_of_term(term: &Expr) -> Vec<Equality> {
+    let equate = |left, right| Vec::from_iter(column(left).map(|column| (column, right)));
+    match term {
         Expr::BinaryOp { left, op: BinaryOperator::Eq, right } => {
             [equate(left, operand(right)), equate(right, operand(left))].concat()
         }

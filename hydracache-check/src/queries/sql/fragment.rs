@@ -33,6 +33,9 @@ pub(super) fn begins_clause(words: &[&str]) -> bool {
 /// The first `certain` words are always in the statement. The program may append the others.
 pub(super) fn read(words: &[&str], certain: usize, schema: &Schema) -> Statement {
     let mut statement = Statement::default();
+    if let [HOLE, "where", ..] | [HOLE, "order", "by", ..] = words {
+        statement.doubts.push(Doubt::Read { what: "it continues SQL from other code".to_owned() });
+    }
     let is_query = words.contains(&"select");
     for at in 0..words.len() {
         let previous = words[..at].last().copied();

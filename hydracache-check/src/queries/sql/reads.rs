@@ -1,6 +1,7 @@
 //! The tables and columns that a parsed statement uses.
 
 use std::ops::ControlFlow::{self, Continue};
+use std::ptr;
 
 use sqlparser::ast::{
     self, Expr, FunctionArg, FunctionArgExpr, FunctionArguments, JoinConstraint, Query, Select, SelectItem,
@@ -31,6 +32,9 @@ struct Scope {
     subqueries: Vec<String>,
     /// The alias of each table, and the index of its use.
     tables: Vec<(String, usize)>,
+    /// The address of its `WHERE`, by which the walk recognizes that expression.
+    condition: Option<*const Expr>,
+    is_in_condition: bool,
 }
 
 /// An equality, and the only use that it restricts if it comes from an outer join.
@@ -87,6 +91,9 @@ impl Walk<'_> {
             if matches!(constraint, JoinConstraint::Natural) {
                 self.add_column(&star(None));
             }
+            if let JoinConstraint::On(condition) = constraint {
+                self.add_join_filters(condition, joined, &restricts);
+            }
             for equality in conditions::equalities_of_join(constraint) {
                 self.add_column(&equality.0);
                 match restricts {
@@ -108,8 +115,9 @@ impl Walk<'_> {
         if (is_function || is_subquery) && !self.schema.knows(&table) {
             return None;
         }
+        let chooses_rows = self.scopes.first().is_some_and(|outermost| outermost.is_in_condition);
         let at = self.reading.statement.uses.len();
-        self.reading.statement.uses.push(Use { table, ..Use::default() });
+        self.reading.statement.uses.push(Use { table, chooses_rows, ..Use::default() });
         self.scopes.last_mut()?.tables.push((alias, at));
         Some(at)
     }
@@ -141,6 +149,32 @@ impl Walk<'_> {
                 self.used(at).filters.insert(column.name.clone());
                 self.used(at).chooses_rows |= is_outermost;
             }
+        }
+    }
+
+    /// An inner join filters like a `WHERE`. But the comparison of two columns only says where a joined row belongs.
+    fn add_join_filters(&mut self, condition: &Expr, joined: Option<usize>, restricts: &Restricts) {
+        let schema = self.schema;
+        for term in conditions::terms(condition) {
+            let is_link = matches!(conditions::equalities(term)[..], [(_, Operand::Column(_)), ..]);
+            if !is_link && matches!(restricts, Restricts::Both) {
+                self.add_filters(term);
+            } else if let Some(at) = joined {
+                for column in conditions::columns_in(term) {
+                    let is_key = schema.key_of(&self.used(at).table) == Some(&column.name);
+                    if !is_key && self.local_owners(&column).contains(&at) {
+                        self.used(at).filters.insert(column.name);
+                    }
+                }
+            }
+        }
+    }
+
+    fn mark_condition(&mut self, expr: &Expr, is_inside: bool) {
+        if let Some(scope) = self.scopes.last_mut()
+            && scope.condition == Some(ptr::from_ref(expr))
+        {
+            scope.is_in_condition = is_inside;
         }
     }
 
@@ -187,7 +221,7 @@ impl Visitor for Walk<'_> {
     fn pre_visit_query(&mut self, query: &Query) -> ControlFlow<()> {
         let subqueries =
             query.with.iter().flat_map(|with| &with.cte_tables).map(|cte| lower(&cte.alias.name));
-        self.scopes.push(Scope { subqueries: subqueries.collect(), tables: Vec::new() });
+        self.scopes.push(Scope { subqueries: subqueries.collect(), ..Scope::default() });
         Continue(())
     }
 
@@ -200,6 +234,7 @@ impl Visitor for Walk<'_> {
         // Each side of a `UNION` has its own tables. They stay after the `SELECT`, for its `ORDER BY`.
         if let Some(scope) = self.scopes.last_mut() {
             scope.tables.clear();
+            scope.condition = select.selection.as_ref().map(ptr::from_ref);
         }
         let equalities = select.selection.iter().flat_map(conditions::equalities);
         let mut restrictions: Vec<_> = equalities.map(|equality| (equality, None)).collect();
@@ -209,7 +244,7 @@ impl Visitor for Walk<'_> {
         for restriction in &restrictions {
             self.restrict(restriction);
         }
-        if let Some(condition) = &select.selection {
+        for condition in select.selection.iter().chain(&select.having) {
             self.add_filters(condition);
         }
         for item in &select.projection {
@@ -218,7 +253,13 @@ impl Visitor for Walk<'_> {
         Continue(())
     }
 
+    fn post_visit_expr(&mut self, expr: &Expr) -> ControlFlow<()> {
+        self.mark_condition(expr, false);
+        Continue(())
+    }
+
     fn pre_visit_expr(&mut self, expr: &Expr) -> ControlFlow<()> {
+        self.mark_condition(expr, true);
         if let Some(column) = conditions::column(expr) {
             self.add_column(&column);
         }

@@ -5,9 +5,12 @@
 mod club;
 mod computed;
 mod count;
+mod decorated;
 mod forum;
 mod nested;
 mod shelf;
+mod songs;
+mod worker;
 
 /// Stands for a database driver.
 fn query<T: Default>(_sql: &str, _parameter: i64) -> T {
