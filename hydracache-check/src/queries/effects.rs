@@ -127,7 +127,7 @@ pub(crate) struct Effects {
     pub(crate) callees: BTreeSet<FunctionId>,
     /// Functions that it passes as values, as to a router.
     pub(crate) passed: BTreeSet<FunctionId>,
-    /// Callees that it calls through `uncached`, inside `untracked`, or in a task that the cache does not track.
+    /// Callees that it calls through `uncached`, inside `untracked`, or in an untracked task.
     pub(crate) untracked: BTreeSet<FunctionId>,
     /// The name and number of arguments of each method call that several types could answer.
     pub(crate) ambiguous: BTreeSet<(String, usize)>,

@@ -140,8 +140,8 @@ impl Source {
 
 struct Search<'a> {
     source: &'a Source,
-    /// The targets of each import, which is followed only once. They are empty until then, because `use users::users`
-    /// must not follow itself.
+    /// The targets of each import, which is followed only once. They are empty until then, because
+    /// `use users::users` must not follow itself.
     followed: HashMap<(ModuleId, String), Vec<ItemPath>>,
 }
 

@@ -19,7 +19,8 @@ impl Scope<'_> {
             && (is_dropped || has_type(&self.returned_types(), |name| name == "JoinHandle"))
     }
 
-    /// Whether the cache misses the cached calls in this function's arguments. `None` if it makes no difference.
+    /// Whether the cache misses the cached calls in this function's arguments. `None` if it makes no
+    /// difference.
     pub(super) fn hides_reads(&self, path: &[String]) -> Option<bool> {
         match &**path.last()? {
             "untracked" | "untracked_sync" => Some(true),

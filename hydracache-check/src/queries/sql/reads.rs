@@ -152,7 +152,8 @@ impl Walk<'_> {
         }
     }
 
-    /// An inner join filters like a `WHERE`. But the comparison of two columns only says where a joined row belongs.
+    /// An inner join filters like a `WHERE`. But the comparison of two columns only says where a joined row
+    /// belongs.
     fn add_join_filters(&mut self, condition: &Expr, joined: Option<usize>, restricts: &Restricts) {
         let schema = self.schema;
         for term in conditions::terms(condition) {
