@@ -70,8 +70,14 @@ impl Writer<'_> {
         if self.bytes > self.bounds.bytes || self.pieces > self.bounds.pieces {
             return Err(fmt::Error);
         }
-        self.depth += piece.matches(['(', '[', '{']).count();
-        self.depth = self.depth.saturating_sub(piece.matches([')', ']', '}']).count());
+        // Tests run this unoptimised, where `str::matches` would take most of their time.
+        for byte in piece.as_bytes() {
+            match byte {
+                b'(' | b'[' | b'{' => self.depth += 1,
+                b')' | b']' | b'}' => self.depth = self.depth.saturating_sub(1),
+                _ => {}
+            }
+        }
         let is_too_deep = self.depth > MAX_DEPTH || self.stack_start.abs_diff(here()) > MAX_STACK;
         if is_too_deep { Err(fmt::Error) } else { Ok(()) }
     }

@@ -1,4 +1,4 @@
-//! Fields that serde skips, but that `==` or `Debug` sees.
+//! Fields that serde skips, but that `Debug` sees.
 
 #![allow(dead_code, reason = "only the audit reads the fields")]
 
@@ -6,6 +6,7 @@ use std::collections::HashMap;
 use std::fmt;
 use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering::SeqCst;
+use std::sync::{Arc, OnceLock};
 use std::time::Instant;
 
 use hydracache::audit::AuditCoverage;
@@ -29,9 +30,6 @@ fn user<Hash: Default>(hash: Hash) -> User<Hash> {
 #[derive(Clone, Default, Debug)]
 struct OnlyDebug(u64);
 
-#[derive(Clone, Default, PartialEq)]
-struct OnlyEq(u64);
-
 #[derive(Clone, Debug, Serialize)]
 struct Response(User<u64>);
 
@@ -51,10 +49,6 @@ fn a_stale_skipped_field_lists_its_function() {
         user(OnlyDebug(source.read()))
     }
     #[cached(skip(source))]
-    fn by_eq(source: &Source) -> User<OnlyEq> {
-        user(OnlyEq(source.read()))
-    }
-    #[cached(skip(source))]
     fn one_way(source: &Source) -> Response {
         Response(user(source.read()))
     }
@@ -67,12 +61,12 @@ fn a_stale_skipped_field_lists_its_function() {
         ids.iter().map(|id| (*id, user(source.read()))).collect()
     }
 
-    assert!(!fails(by_debug) && !fails(by_eq) && !fails(one_way) && !fails(in_memory));
+    assert!(!fails(by_debug) && !fails(one_way) && !fails(in_memory));
     assert!(!fails(|source| in_bulk(source, &[1])));
-    assert_eq!(["by_debug", "by_eq", "one_way", "in_memory", "in_bulk"].map(is_listed), [true; 5]);
+    assert_eq!(["by_debug", "one_way", "in_memory", "in_bulk"].map(is_listed), [true; 4]);
 
     let summary = AuditCoverage::of_this_process().to_string();
-    let line = summary.lines().find(|line| line.contains("fully compared") && line.contains("::by_eq"));
+    let line = summary.lines().find(|line| line.contains("fully compared") && line.contains("::one_way"));
     assert!(line.is_some_and(|line| line.contains("`audit_by`") && !line.contains("PartialEq")), "{summary}");
 }
 
@@ -112,7 +106,44 @@ fn a_nan_and_the_order_of_a_map_are_not_differences() {
 }
 
 #[test]
-fn only_a_test_runs_the_other_traits_and_it_survives_their_panics() {
+fn a_skipped_lock_and_a_skipped_cycle_are_never_compared() {
+    /// The cached value and the new one share the lock, so a real `==` would never return.
+    #[derive(Clone, Default)]
+    struct Visits;
+
+    static COMPARISONS: AtomicU64 = AtomicU64::new(0);
+
+    impl PartialEq for Visits {
+        fn eq(&self, _: &Self) -> bool {
+            COMPARISONS.fetch_add(1, SeqCst);
+            true
+        }
+    }
+
+    #[derive(Default, PartialEq, Serialize, Deserialize)]
+    struct Node {
+        #[serde(skip)]
+        parent: OnceLock<Arc<Node>>,
+    }
+
+    #[cached]
+    fn session() -> User<Visits> {
+        user(Visits)
+    }
+    #[cached]
+    fn cycle() -> Arc<Node> {
+        let node = Arc::new(Node::default());
+        _ = node.parent.set(Arc::clone(&node));
+        node
+    }
+
+    assert!(!fails(|_| session()));
+    assert_eq!(COMPARISONS.load(SeqCst), 0);
+    assert!(!fails(|_| cycle()));
+}
+
+#[test]
+fn only_a_test_runs_debug_and_it_survives_a_panic_there() {
     static RUNS: AtomicU64 = AtomicU64::new(0);
 
     #[derive(Clone, Default)]
@@ -138,7 +169,7 @@ fn only_a_test_runs_the_other_traits_and_it_survives_their_panics() {
         user(Touchy)
     }
 
-    for (audit, runs) in [(Audit::dry_run(), 0), (Audit::one_in(1), 0), (Audit::test(), 2)] {
+    for (audit, runs) in [(Audit::dry_run(), 0), (Audit::one_in(1), 0), (Audit::test(), 1)] {
         audited(audit).0.sync_scope(|| {
             touchy();
             touchy();
