@@ -5,6 +5,7 @@
 
 mod advice;
 mod ages;
+mod cancelled_writes;
 mod dependencies;
 mod entities;
 mod named_caches;
