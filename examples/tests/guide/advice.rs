@@ -1,6 +1,7 @@
 //! Advice of the guide whose effect its examples do not show.
 
 use std::sync::Mutex;
+use std::sync::atomic::{AtomicU32, Ordering::SeqCst};
 
 use hydracache::prelude::*;
 
@@ -43,6 +44,68 @@ async fn both_fixes_keep_an_update_that_this_replica_has_not_heard_of() {
     assert_eq!(after_a_remote_write(through_the_cache).await, [0, 1]);
     assert_eq!(after_a_remote_write(with_uncached).await, [1, 1]);
     assert_eq!(after_a_remote_write(as_one_write).await, [1, 1]);
+}
+
+#[hydracache::test]
+async fn a_write_and_an_empty_cache_read_past_a_nested_call_but_uncached_does_not() {
+    #[cached(skip(row), tags = ["balance:{id}"], audit = false)]
+    async fn find_balance(row: &AtomicU32, id: u64) -> u32 {
+        row.load(SeqCst)
+    }
+
+    #[cached(skip(row))]
+    async fn balance(row: &AtomicU32, id: u64) -> u32 {
+        find_balance(row, id).await
+    }
+
+    #[invalidates(tags = ["balance:{id}"])]
+    async fn handler(row: &AtomicU32, id: u64) -> u32 {
+        balance(row, id).await
+    }
+
+    let row = AtomicU32::new(1);
+    balance(&row, 7).await;
+    row.store(2, SeqCst);
+    assert_eq!(balance::uncached(&row, 7).await, 1);
+    assert_eq!(Runtime::isolated().scope(balance(&row, 7)).await, 2);
+    assert_eq!(handler(&row, 7).await, 2);
+}
+
+#[tokio::test]
+async fn both_fixes_invalidate_a_page_whose_request_cache_was_dropped() {
+    #[cached(cache = "request", tags = ["project:{id}"])]
+    fn project(id: u64) {}
+
+    #[cached]
+    fn page(id: u64) {
+        project(id);
+    }
+
+    #[cached(tags = ["project:{id}"])]
+    fn tagged_page(id: u64) {
+        project(id);
+    }
+
+    #[invalidates(tags = ["project:{id}"])]
+    fn update(id: u64) {}
+
+    for flushes in [false, true] {
+        let shared = HydraCache::local().build();
+        let request = || {
+            let builder = Runtime::builder().cache(shared.clone());
+            builder.named("request", HydraCache::local().build()).build().unwrap()
+        };
+        let first = request();
+        first.sync_scope(|| (page(1), tagged_page(1)));
+        if flushes {
+            first.cache("request").unwrap().flush().await.unwrap();
+        }
+        drop(first);
+        request().sync_scope(|| {
+            update(1);
+            assert_eq!((page::peek(1).is_none(), tagged_page::peek(1).is_none()), (flushes, true));
+        });
+    }
 }
 
 #[hydracache::test]
