@@ -55,6 +55,18 @@ pub(crate) fn opaque(ty: &Type) -> Option<TypeImplTrait> {
     found.0
 }
 
+/// Whether the first `impl Trait` in a type is a future: `impl Future`, `impl TryFuture` and the like.
+pub(crate) fn has_opaque_future(ty: &Type) -> bool {
+    let Some(opaque) = opaque(ty) else { return false };
+    opaque.bounds.iter().filter_map(trait_name).any(|name| name.ends_with("Future"))
+}
+
+/// `None` for a lifetime and for `use<..>`.
+pub(crate) fn trait_name(bound: &TypeParamBound) -> Option<String> {
+    let TypeParamBound::Trait(bound) = bound else { return None };
+    bound.path.segments.last().map(|segment| segment.ident.to_string())
+}
+
 /// Names each `'_` in an argument such as `impl Executor<'_>`. Only an `async fn` may leave it anonymous.
 pub(crate) fn name_opaque_lifetimes(signature: &mut Signature) {
     #[derive(Default)]

@@ -1,24 +1,25 @@
 //! Code generation for `#[invalidates(.., at = commit(tx))]`.
 
 use proc_macro2::TokenStream;
-use quote::{ToTokens, quote, quote_spanned};
+use quote::{quote, quote_spanned};
+use syn::Expr;
 use syn::spanned::Spanned;
-use syn::{Expr, ReceiverKind, Type};
 
 use super::invalidates::Invalidates;
 use super::pending::{Pending, if_wanted, outline_of_late};
+use super::stack::may_outer_need_result;
 use crate::cached::signature::Signature;
 use crate::cached::tokens::runtime_at;
 use crate::diagnostics::{call_over, generated};
-use crate::parsing::types::{is_transaction, opaque};
-use crate::parsing::values::mentions;
+use crate::parsing::types::opaque;
 
 /// The statements around the body.
 pub(super) struct AtCommit {
     pub(super) before: TokenStream,
     pub(super) after_ok: TokenStream,
     pub(super) after_err: TokenStream,
-    /// Whether `after_ok` awaits. `after_err` never does, because the error need not be `Send`.
+    /// Whether the function may await after the body. Then `after_ok` and `after_err` either return, or give
+    /// the wait.
     pub(super) awaits: bool,
 }
 
@@ -45,38 +46,40 @@ impl AtCommit {
             let __of_any_result = #of_any_result;
             let __guard = #guard.until_result(__of_any_result, #outline);
         };
-        let awaits = awaits_after_commit(transaction, signature);
-        let wait = if awaits { quote!(wait().await) } else { quote!(wait_blocking()) };
         let late = Pending::late(args, span);
-        // The temporaries of the targets end before the wait, because they need not be `Send`.
-        let add = quote_spanned!(span=> let __added = __guard.succeed(#late); __added.#wait;);
-        // Like a commit that has failed, an async write does not wait after an error.
+        // The temporaries of the targets, such as the guard of a lock, end before the wait.
+        let add = quote_spanned!(span=> let __added = __guard.succeed(#late););
+        // An async write never blocks. Like a commit that has failed, it does not wait after an error.
         let end = if signature.is_async() { quote!(fire) } else { quote!(wait_blocking) };
         let after_err = quote_spanned!(span=> __guard.#fail().#end(););
-        Self { before, after_ok: if_wanted(args, add, &defuse, span), after_err, awaits }
+        if !may_await(signature) {
+            let add = quote_spanned!(span=> #add __added.#end(););
+            return Self { before, after_ok: if_wanted(args, add, &defuse, span), after_err, awaits: false };
+        }
+        let finish = quote_spanned! {span=>
+            #add
+            let __finish = {
+                use #runtime::probes::*;
+                __added.finish(#runtime::output_probe_of(&__output).__hold(), __output)
+            };
+            match __finish {
+                #runtime::Finish::Now(__output) => return __output,
+                #runtime::Finish::Later(__waiting) => __waiting,
+            }
+        };
+        let leave = quote_spanned!(span=> return __output;);
+        let after_ok = if_wanted(args, finish, &quote!(#defuse #leave), span);
+        Self { before, after_ok, after_err: quote!(#after_err #leave), awaits: true }
     }
 }
 
-/// A write waits for other processes only if its body has committed. An `await` would hold the value, and
-/// could cost the future its `Send`. So a function that is unlikely to commit blocks in that
-/// case. So does one that returns `impl Trait`, which cannot be split from its error.
-fn awaits_after_commit(transaction: &Expr, signature: &Signature) -> bool {
+/// Whether the return type decides if the write waits for other processes after a commit in its body.
+///
+/// The compiler cannot yet tell whether an `impl Trait` is `Send`. And a caller that gives up during the wait
+/// would keep the result from an outer attribute, which then waits by itself.
+fn may_await(signature: &Signature) -> bool {
     let is_opaque = signature.output_type.as_ref().is_some_and(|output| opaque(output).is_some());
-    signature.is_async() && !is_opaque && looks_committed(transaction, signature)
-}
-
-/// Whether the function owns its transaction, and either names `commit` or has that of a driver.
-fn looks_committed(transaction: &Expr, signature: &Signature) -> bool {
-    let names_commit = mentions(&signature.item.block.to_token_stream(), "commit");
-    let transaction = transaction.to_token_stream();
-    if let Some(receiver) = signature.item.sig.receiver()
-        && mentions(&transaction, "self")
-    {
-        return names_commit && !matches!(receiver.kind, ReceiverKind::Reference(..));
-    }
-    let mut owned = signature.arguments.iter().filter(|argument| !matches!(argument.ty, Type::Reference(_)));
-    let argument = owned.find(|argument| mentions(&transaction, &argument.name.to_string()));
-    argument.is_some_and(|argument| names_commit || is_transaction(&argument.ty))
+    signature.is_async() && !is_opaque && !may_outer_need_result(&signature.item)
 }
 
 /// The list of a transaction.

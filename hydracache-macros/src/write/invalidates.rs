@@ -131,6 +131,11 @@ impl Invalidates {
         self.late_targets().next().is_some() || self.late_tags().next().is_some()
     }
 
+    /// Whether the attribute has the option `at`.
+    pub(super) fn has_explicit_at(&self) -> bool {
+        self.at_span.is_some()
+    }
+
     /// Whether the cache of the tags depends on the result, or on a row of a loop.
     pub(super) fn has_late_cache(&self) -> bool {
         let Some(Cache::Expr(cache)) = &self.cache else { return false };

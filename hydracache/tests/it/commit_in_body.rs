@@ -10,7 +10,7 @@ use hydracache::prelude::*;
 use hydracache::testing::InMemoryTier;
 use hydracache::writes::CommitList;
 
-use crate::support::{Down, isolated_sync, runtime_over};
+use crate::support::{Down, isolated_sync, poll_once, runtime_over};
 
 #[cached(tags = ["berth:{id}"])]
 fn berth(id: u64) -> u64 {
@@ -145,9 +145,9 @@ async fn the_write_waits_for_other_processes_and_stays_send() {
         Ok(7)
     }
     #[invalidates(berth(**result), at = commit(tx))]
-    async fn borrows(tx: &CommitList) -> Rc<u64> {
+    async fn borrows(tx: &CommitList) -> Box<u64> {
         commit(tx);
-        Rc::new(7)
+        Box::new(7)
     }
 
     let patience = Duration::from_secs(60);
@@ -163,4 +163,40 @@ async fn the_write_waits_for_other_processes_and_stays_send() {
         writer.scope(write).await;
         assert!(!is_shared());
     }
+}
+
+#[test]
+fn a_value_that_is_not_send_leaves_the_future_send() {
+    #[invalidates(berth(**result), at = commit(tx))]
+    async fn shared(tx: CommitList) -> Rc<u64> {
+        commit(&tx);
+        Rc::new(7)
+    }
+
+    assert!(!cached_after(|tx| shared(tx).map(drop).boxed().now_or_never().unwrap())[0]);
+}
+
+#[tokio::test]
+async fn an_async_write_never_blocks_while_other_processes_are_slow() {
+    #[invalidates(berth(*result), at = commit(tx))]
+    async fn borrows(tx: &CommitList) -> u64 {
+        commit(tx);
+        7
+    }
+    #[invalidates(tags = ["berth:{result}"], at = commit(tx))]
+    async fn opaque(tx: &CommitList) -> impl std::fmt::Display + use<> {
+        commit(tx);
+        7
+    }
+
+    let tier = InMemoryTier::new();
+    let cache =
+        HydraCache::local().tier(tier.same_connection()).tier_timeout(Duration::from_secs(60)).build();
+    let runtime = runtime_over(cache);
+    let tx = CommitList::new();
+    tier.freeze();
+    let mut waiting = Box::pin(runtime.scope(borrows(&tx)));
+    assert!(poll_once(&mut waiting).is_pending());
+    assert!(runtime.scope(opaque(&tx)).now_or_never().is_some());
+    assert_eq!(runtime.default_cache().stats().unconfirmed_writes, 0);
 }

@@ -52,6 +52,7 @@ mod reference_cluster;
 mod reference_events;
 mod refresh_queue;
 mod renewing;
+mod returned_futures;
 mod segments;
 mod serialized_keys;
 mod shapes;

@@ -108,6 +108,8 @@ pub mod invalidates {
     pub mod at_commit;
     pub mod attributes_of_the_function;
     pub mod methods;
+    pub mod returned_futures;
+    pub mod send_at_commit;
     pub mod shapes_of_functions;
     pub mod targets_and_tags;
     pub mod targets_behind_locks;

@@ -103,6 +103,27 @@ async fn on_sqlite_with_sqlx_sea_orm_and_diesel() {
     assert_eq!(both.cached_after(write).await, [ONLY_THE_ROW; 2]);
 }
 
+/// The late target takes a second transaction, which needs the connection that the other write holds.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_method_that_commits_does_not_block_another_write_of_its_task() {
+    struct UnitOfWork(Option<DbTransaction<sqlx::Transaction<'static, sqlx::Sqlite>>>);
+
+    impl UnitOfWork {
+        #[invalidates(tags = ["mooring:{result}"], at = commit(self.0.as_ref().unwrap()))]
+        async fn insert(&mut self, id: u32) -> u32 {
+            self.0.take().unwrap().commit().await.unwrap();
+            id
+        }
+    }
+
+    let (url, _folder) = servers::sqlite();
+    let both = Processes::on(&SqlitePool::connect(&url).await.unwrap()).await;
+    let single = sqlx::sqlite::SqlitePoolOptions::new().max_connections(1).connect(&url).await.unwrap();
+    let insert = async |id| UnitOfWork(Some(both.db.begin(&single).await.unwrap())).insert(id).await;
+    let writes = futures_util::future::join_all([7, 8, 9].map(insert));
+    assert_eq!(both.cached_after(writes).await, [NEITHER; 2]);
+}
+
 #[tokio::test]
 async fn on_postgres_with_sqlx_and_diesel_async() {
     let Some(url) = servers::postgres().await else { return };

@@ -21,7 +21,7 @@ pub(crate) fn check(args: &Args, signature: &Signature, errors: &mut Errors) {
         errors.at(span, "`receiver` is only for methods: remove it");
     }
     if let Some(output) = &signature.output_type {
-        function::check_output(args, output, errors);
+        function::check_output(args, output, signature, errors);
     }
     check_result(args, signature, errors);
     check_tier_only(args, errors);

@@ -2,11 +2,17 @@
 
 use std::mem;
 use std::panic::{AssertUnwindSafe, Location, catch_unwind};
+use std::pin::Pin;
 use std::sync::Arc;
+use std::task::{Context, Poll};
 
+use futures_util::future::BoxFuture;
+
+use super::held_output::Hold;
 use super::published::Published;
 use super::write_body::WriteTargets;
 use crate::audit::{OpenWrite, process};
+use crate::base::sync::PlainMutex;
 use crate::cache::commit_list::{AtCommit, CommitList};
 use crate::cache::pending_invalidation::PendingInvalidation;
 use crate::cache::running_write::{Outcome, RunningWrite};
@@ -148,10 +154,18 @@ impl Drop for CommitGuard {
 pub struct AfterCommit(Option<WriteReceipt>);
 
 impl AfterCommit {
-    /// Waits for other processes.
-    pub async fn wait(self) {
-        if let Some(applied) = self.0 {
-            Published(applied).wait().await;
+    /// Ends an async write. It waits for other processes if `H` can keep its output.
+    pub fn finish<'a, R: 'a, H: Hold<R>>(self, _: H, output: R) -> Finish<'a, R> {
+        let Some(applied) = self.0 else { return Finish::Now(output) };
+        match H::hold(output) {
+            Ok(held) => Finish::Later(Waiting(PlainMutex::new(Box::pin(async move {
+                Published(applied).wait().await;
+                H::release(held)
+            })))),
+            Err(output) => {
+                applied.fire();
+                Finish::Now(output)
+            }
         }
     }
 
@@ -162,10 +176,32 @@ impl AfterCommit {
         }
     }
 
-    /// Like `wait`, where the function cannot await.
+    /// Waits for other processes, in a function that is not async.
     pub fn wait_blocking(self) {
         if let Some(applied) = self.0 {
             Published(applied).wait_blocking();
         }
+    }
+}
+
+/// How an async write ends.
+#[allow(missing_debug_implementations, reason = "a value need not be `Debug`")]
+pub enum Finish<'a, R> {
+    /// It returns this.
+    Now(R),
+    /// It awaits this, when none of its variables is left.
+    Later(Waiting<'a, R>),
+}
+
+/// The wait for other processes. It is `Send` and `Sync` whatever `R` is, so the future of the write keeps
+/// its traits. The mutex is never locked.
+#[allow(missing_debug_implementations, reason = "a value need not be `Debug`")]
+pub struct Waiting<'a, R>(PlainMutex<BoxFuture<'a, R>>);
+
+impl<R> Future for Waiting<'_, R> {
+    type Output = R;
+
+    fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<R> {
+        self.0.get_mut().as_mut().poll(context)
     }
 }

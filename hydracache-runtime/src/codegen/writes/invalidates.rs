@@ -4,6 +4,7 @@ use std::mem;
 use std::panic::{AssertUnwindSafe, Location, catch_unwind};
 
 use super::published::Published;
+use super::returned_future::AfterFuture;
 use super::stack::{Part, Stack};
 use super::write_body::WriteTargets;
 use crate::audit::OpenWrite;
@@ -60,8 +61,10 @@ impl Guard {
     /// A guard with the invalidations that are known before the write.
     #[track_caller]
     pub fn new(pending: impl IntoIterator<Item = PendingInvalidation>) -> Self {
-        let pending = Vec::from_iter(pending);
-        let place = Location::caller();
+        Self::at(Vec::from_iter(pending), Location::caller())
+    }
+
+    pub(super) fn at(pending: Vec<PendingInvalidation>, place: &'static Location<'static>) -> Self {
         let open = PendingInvalidation::open(&pending, place);
         Self {
             pending,
@@ -108,6 +111,12 @@ impl Guard {
         }
         self.stack.show_in(&targets.write());
         targets
+    }
+
+    /// Copies the targets, to invalidate them again after the future that the write returns.
+    pub fn repeated(self, after: &mut AfterFuture) -> Self {
+        after.keep(&self.pending);
+        self
     }
 
     /// The write did not happen: invalidates nothing.

@@ -7,11 +7,17 @@
 //! | `write_body.rs` | the body of `#[invalidates]` and `#[cache_put]` |
 //! | `stack.rs` | the write attributes of one function are one write |
 //! | `at_commit.rs` | `#[invalidates(.., at = commit(tx))]`: invalidations that wait for the commit of a transaction |
+//! | `returned_future.rs` | a write that is not `async`, but returns a future |
+//! | `future_probe.rs` | whether a return type is such a future |
 //! | `published.rs` | a write waits until other processes have its invalidations |
+//! | `held_output.rs` | whether an async write can keep its output during that wait |
 
 pub(super) mod at_commit;
 pub(super) mod cache_put;
+pub(super) mod future_probe;
+pub(super) mod held_output;
 pub(super) mod invalidates;
 pub(super) mod published;
+pub(super) mod returned_future;
 mod stack;
 pub(super) mod write_body;

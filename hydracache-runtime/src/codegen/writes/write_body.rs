@@ -81,6 +81,11 @@ impl WriteTargets {
     /// Runs a blocking body.
     pub fn run<R>(mut self, body: impl FnOnce() -> R) -> R {
         self.block_on_first();
+        self.enter(body)
+    }
+
+    /// Runs a part of the body.
+    pub(super) fn enter<R>(&self, body: impl FnOnce() -> R) -> R {
         Frame::current().for_write(&self.write).enter(body)
     }
 
@@ -109,6 +114,6 @@ impl<F: Future> Future for WriteBody<F> {
     fn poll(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<F::Output> {
         let Self { targets, body } = self.get_mut();
         ready!(targets.poll_first(context));
-        Frame::current().for_write(&targets.write).enter(|| body.as_mut().poll(context))
+        targets.enter(|| body.as_mut().poll(context))
     }
 }

@@ -106,6 +106,24 @@ pub(crate) async fn undecided_write(cured: bool) -> Runtime {
     runtime
 }
 
+pub(crate) async fn returned_future(cured: bool) -> Runtime {
+    #[invalidates(tags = ["stock"])]
+    fn spawned() -> tokio::task::JoinHandle<()> {
+        tokio::spawn(async {})
+    }
+
+    #[invalidates(tags = ["stock"])]
+    async fn awaited() {}
+
+    let runtime = installed(local());
+    if cured {
+        awaited().await;
+    } else {
+        spawned().await.unwrap();
+    }
+    runtime
+}
+
 pub(crate) async fn undecided_read(cured: bool) -> Runtime {
     let runtime = installed(local());
     if cured {

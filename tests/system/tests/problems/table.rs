@@ -59,6 +59,7 @@ rows! {
     OpenTransaction, open_transaction, OldValues, "the function that commits", databases::open_transaction;
     UndecidedWrite, undecided_write, OldValues, "Pass the pool", databases::undecided_write;
     UnknownConnection, unknown_connection, OldValues, "the type of the connection", databases::unknown_connection;
+    ReturnedFuture, returned_future, OldValues, "an `async fn`", databases::returned_future;
     TwoStatements, two_statements, OldValues, "its own `key`", databases::two_statements;
     DroppedFollower, dropped_follower, OldValues, "call `stop`", databases::dropped_follower;
     MissingTriggers, missing_triggers, OldValues, "enable trigger user", databases::missing_triggers;

@@ -107,6 +107,16 @@ async fn through() -> u64 {
     version()
 }
 
+#[invalidates(tags = ["book:1"])]
+fn by_future() -> BoxFuture<'static, ()> {
+    async {}.boxed()
+}
+
+#[cache_put(book(1) = 2)]
+fn through_future() -> BoxFuture<'static, ()> {
+    async {}.boxed()
+}
+
 async fn commit(add: impl FnOnce(&CommitList)) {
     let list = CommitList::new();
     add(&list);
@@ -158,6 +168,8 @@ writers! {
     &[Function] => by_function().await;
     ALL => commit(at_commit).await;
     &[Function] => through().await;
+    ALL => by_future().await;
+    &[Function] => through_future().await;
 
     &[Function] => book::invalidate(1).await.unwrap();
     &[Function] => book::expire(1).await.unwrap();

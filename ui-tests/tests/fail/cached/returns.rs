@@ -79,4 +79,24 @@ mod returns_without_value {
     }
 }
 
+mod returns_a_future {
+    use hydracache::cached;
+
+    #[cached]
+    fn f(id: u64) -> impl Future<Output = u64> {
+        async move { id }
+    }
+}
+
+mod returns_a_boxed_future {
+    use hydracache::cached;
+
+    type BoxFuture<'a, T> = std::pin::Pin<Box<dyn Future<Output = T> + Send + 'a>>;
+
+    #[cached]
+    fn f(id: u64) -> BoxFuture<'static, u64> {
+        Box::pin(async move { id })
+    }
+}
+
 fn main() {}

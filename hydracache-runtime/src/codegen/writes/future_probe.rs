@@ -1,0 +1,159 @@
+//! Finds out whether a write that is not `async` returns a future, under any name of its type.
+
+use std::marker::PhantomData;
+use std::panic::Location;
+use std::pin::Pin;
+
+use super::held_output::{Hold, OutputProbe, output_probe};
+use super::returned_future::{AfterFuture, ReturnedFuture};
+use crate::functions::runtime::with_problems;
+use crate::problem::{ProblemKind, report};
+
+/// Reports a write whose future cannot be wrapped.
+#[cold]
+#[track_caller]
+pub fn report_future() {
+    let place = Location::caller();
+    with_problems(|all| {
+        report!(
+            all,
+            ProblemKind::ReturnedFuture,
+            &place.to_string(),
+            "the write at {place} returns a future, and invalidates only before that future has run"
+        );
+    });
+}
+
+/// Asks about the return type `R`. Method resolution tries `self`, then `&self`.
+#[derive(Debug)]
+pub struct FutureProbe<R>(PhantomData<fn() -> R>);
+
+/// The probe for a return value.
+pub fn future_probe<R>(_: &R) -> FutureProbe<R> {
+    FutureProbe(PhantomData)
+}
+
+/// Anything that can be awaited.
+pub trait IsFuture: Sized {
+    /// `true`.
+    fn __is_future(self) -> bool {
+        true
+    }
+}
+
+impl<R: IntoFuture> IsFuture for FutureProbe<R> {}
+
+/// The same in a `Result` or an `Option`.
+pub trait HoldsFuture: Sized {
+    /// `true`.
+    fn __is_future(self) -> bool {
+        true
+    }
+}
+
+impl<F: IntoFuture, E> HoldsFuture for FutureProbe<Result<F, E>> {}
+impl<F: IntoFuture> HoldsFuture for FutureProbe<Option<F>> {}
+
+/// Any other type.
+pub trait IsNoFuture {
+    /// `false`.
+    fn __is_future(&self) -> bool {
+        false
+    }
+}
+
+impl<R> IsNoFuture for FutureProbe<R> {}
+
+/// A boxed future that stays the same type when it is wrapped and boxed again.
+///
+/// That needs an output which outlives the box. No probe can ask for a lifetime, so the macro checks the
+/// signature. But it cannot see the type parameters of an `impl` block. `Unpin` keeps those out: an ordinary
+/// type has it, and a parameter only with that bound.
+pub trait BoxedFuture: Future + Sized {
+    /// Boxes the wrapper.
+    fn boxed_again<H: Hold<Self::Output>>(wrapper: ReturnedFuture<Self, H>) -> Self;
+}
+
+macro_rules! boxed_future {
+    ($($bound:ident)*) => {
+        impl<'a, T: Unpin + 'a> BoxedFuture for Pin<Box<dyn Future<Output = T> $(+ $bound)* + 'a>> {
+            fn boxed_again<H: Hold<T>>(wrapper: ReturnedFuture<Self, H>) -> Self {
+                Box::pin(wrapper)
+            }
+        }
+    };
+}
+
+boxed_future!();
+boxed_future!(Send);
+boxed_future!(Send Sync);
+
+/// A [`BoxedFuture`].
+pub trait IsBoxedFuture<R>: Sized {
+    /// The wrapper that acts.
+    fn __wrapper(self) -> BoxAgain<R> {
+        BoxAgain(PhantomData)
+    }
+}
+
+impl<R: BoxedFuture> IsBoxedFuture<R> for FutureProbe<R> {}
+
+/// Any other type.
+pub trait IsNoBoxedFuture {
+    /// The wrapper that does nothing.
+    fn __wrapper(&self) -> LeaveAsIs {
+        LeaveAsIs
+    }
+}
+
+impl<R> IsNoBoxedFuture for FutureProbe<R> {}
+
+/// Wraps a boxed future. [`LeaveAsIs`] has the same methods, so generated code works with either.
+#[derive(Debug)]
+pub struct BoxAgain<R>(PhantomData<fn() -> R>);
+
+impl<R: BoxedFuture> BoxAgain<R> {
+    /// `true`.
+    pub fn wraps(&self) -> bool {
+        true
+    }
+
+    /// The probe for the output of the future.
+    pub fn output(&self) -> OutputProbe<R::Output> {
+        output_probe()
+    }
+
+    /// See [`AfterFuture::around`].
+    pub fn around(
+        &self,
+        after: AfterFuture,
+        future: R,
+        hold: impl Hold<R::Output>,
+        has_failed: fn(&R::Output) -> bool,
+    ) -> R {
+        R::boxed_again(after.around(future, hold, has_failed))
+    }
+}
+
+/// Wraps nothing.
+#[derive(Debug)]
+pub struct LeaveAsIs;
+
+impl LeaveAsIs {
+    /// `false`.
+    #[inline]
+    pub fn wraps(&self) -> bool {
+        false
+    }
+
+    /// A probe whose answers nobody uses.
+    #[inline]
+    pub fn output(&self) -> OutputProbe<()> {
+        output_probe()
+    }
+
+    /// Returns `output`.
+    pub fn around<R>(&self, _: AfterFuture, output: R, _: impl Hold<()>, _: fn(&()) -> bool) -> R {
+        output
+    }
+}
