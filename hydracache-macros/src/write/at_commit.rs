@@ -5,9 +5,8 @@ use quote::{quote, quote_spanned};
 use syn::Expr;
 use syn::spanned::Spanned;
 
-use super::invalidates::Invalidates;
+use super::invalidates::{Invalidates, outer_needs_result};
 use super::pending::{Pending, if_wanted, outline_of_late};
-use super::stack::may_outer_need_result;
 use crate::cached::signature::Signature;
 use crate::cached::tokens::runtime_at;
 use crate::diagnostics::{call_over, generated};
@@ -79,7 +78,7 @@ impl AtCommit {
 /// would keep the result from an outer attribute, which then waits by itself.
 fn may_await(signature: &Signature) -> bool {
     let is_opaque = signature.output_type.as_ref().is_some_and(|output| opaque(output).is_some());
-    signature.is_async() && !is_opaque && !may_outer_need_result(&signature.item)
+    signature.is_async() && !is_opaque && !outer_needs_result(signature)
 }
 
 /// The list of a transaction.

@@ -8,6 +8,7 @@ use syn::{Expr, ExprClosure, Ident, Path, Token};
 use super::entries::{is_all_next, read_all, read_target};
 use super::is_option_next;
 use super::rows::Rows;
+use super::stack::outer_arguments;
 use super::tags::{Scope, Tag, read_tags};
 use super::timing::At;
 use super::unconfirmed;
@@ -188,6 +189,13 @@ impl Invalidates {
             errors.at(span, "`cache` is only for `tags`, and there are none: remove `cache`");
         }
     }
+}
+
+/// Whether an attribute around the current one has a target that needs the result.
+pub(super) fn outer_needs_result(signature: &Signature) -> bool {
+    // Each attribute reports its own errors when it is expanded.
+    let parse = |arguments| Invalidates::parse(arguments, signature, &mut Errors::default());
+    outer_arguments(&signature.item).any(|arguments| parse(arguments).has_late_targets())
 }
 
 /// Reports the first argument that is a database transaction.

@@ -3,6 +3,7 @@
 use proc_macro2::{Span, TokenStream};
 use quote::{ToTokens, quote, quote_spanned};
 use syn::visit::{self, Visit};
+use syn::visit_mut::{self, VisitMut};
 use syn::{GenericArgument, Lifetime, PathArguments, Type, TypeImplTrait, TypeReference};
 
 use super::cache_put::Put;
@@ -11,7 +12,7 @@ use super::stack::Stack;
 use super::timing::At;
 use crate::cached::boxed::output_of_bound;
 use crate::cached::signature::Signature;
-use crate::cached::tokens::return_type::{is_plain, last_segment};
+use crate::cached::tokens::return_type::is_plain;
 use crate::cached::tokens::runtime_at;
 use crate::diagnostics::generated;
 use crate::parsing::shared_options::Returns;
@@ -92,18 +93,21 @@ impl ReturnedFuture {
     /// For `impl Future<Output = ..>`.
     fn of_opaque(write: Write, output: &Type, span: Span) -> Self {
         let runtime = runtime_at(span);
-        let handling = if opaque(output).is_some() {
-            // No probe can name an `impl Trait`, so the spelling decides.
-            let is_result = last_segment(output).is_some_and(|name| name.to_string().ends_with("Result"));
-            let has_failed = is_result.then(|| quote_spanned!(span=> #runtime::Result::is_err));
-            output_handling(write, &quote_spanned!(span=> #runtime::HoldNothing), has_failed, span)
-        } else {
+        let handling = if opaque(output).is_none() {
             probed_output_handling(write, &quote_spanned!(span=> #runtime::output_probe::<#output>()), span)
+        } else {
+            // The compiler cannot yet tell whether an `impl Trait` is `Send`, but it sees a `Result` around one.
+            let outline = as_opaque(output).is_none().then(|| with_inferred_opaques(output));
+            let has_failed = outline.map(|outline| {
+                probed(quote_spanned!(span=> #runtime::output_probe::<#outline>().__has_failed()), span)
+            });
+            output_handling(write, &quote_spanned!(span=> #runtime::HoldNothing), has_failed, span)
         };
+        let names_output = quote_spanned!(span=> || #runtime::output_probe());
         Self {
             begin: after_future(write, &quote!(true), span),
             repeat: quote_spanned!(span=> .repeated(&mut __after)),
-            wrap: quote_spanned!(span=> let __output = __after.around(__output, #handling);),
+            wrap: quote_spanned!(span=> let __output = __after.around(__output, #names_output, #handling);),
         }
     }
 
@@ -183,6 +187,22 @@ fn as_opaque(ty: &Type) -> Option<&TypeImplTrait> {
         Type::ImplTrait(opaque) => Some(opaque),
         _ => None,
     }
+}
+
+/// The type with `_` for each `impl Trait`.
+fn with_inferred_opaques(ty: &Type) -> Type {
+    struct Inferring;
+    impl VisitMut for Inferring {
+        fn visit_type_mut(&mut self, ty: &mut Type) {
+            match ty {
+                Type::ImplTrait(_) => *ty = syn::parse_quote!(_),
+                _ => visit_mut::visit_type_mut(self, ty),
+            }
+        }
+    }
+    let mut ty = ty.clone();
+    Inferring.visit_type_mut(&mut ty);
+    ty
 }
 
 /// Whether the type may be a boxed future whose output outlives the box. A new box compiles only then:

@@ -4,7 +4,7 @@
 //! attribute therefore leaves a note at the start of the arguments of the next one.
 
 use proc_macro2::{Span, TokenStream, TokenTree};
-use quote::{ToTokens, quote, quote_spanned};
+use quote::{quote, quote_spanned};
 use syn::{Attribute, ItemFn, Meta};
 
 /// When an attribute, or one inside it, changes the cache after the body.
@@ -56,12 +56,11 @@ impl Stack {
     }
 }
 
-/// Whether an attribute around the current one may have a target that needs the result.
-pub(super) fn may_outer_need_result(function: &ItemFn) -> bool {
-    function.attrs.iter().filter(|attribute| is_named(attribute, "invalidates")).any(|attribute| {
-        // The text includes the templates of tags. A string with only this word is the value of `returns`.
-        attribute.to_token_stream().to_string().replace("\"result\"", "").contains("result")
-    })
+/// The arguments of the `#[invalidates]` attributes around the current one, without their notes.
+pub(super) fn outer_arguments(function: &ItemFn) -> impl Iterator<Item = TokenStream> {
+    let outer = function.attrs.iter().filter(|attribute| is_named(attribute, "invalidates"));
+    let lists = outer.filter_map(|attribute| attribute.meta.require_list().ok());
+    lists.map(|list| Stack::read(list.tokens.clone(), function).1)
 }
 
 pub(super) fn is_write(attribute: &Attribute) -> bool {

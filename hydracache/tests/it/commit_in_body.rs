@@ -188,6 +188,12 @@ async fn an_async_write_never_blocks_while_other_processes_are_slow() {
         commit(tx);
         7
     }
+    #[invalidates(tags = ["berth:{result}"], at = commit(tx))]
+    #[invalidates(tags = ["search_results"], when = |result| *result > 7, at = commit(tx))]
+    async fn stacked(tx: &CommitList) -> u64 {
+        commit(tx);
+        7
+    }
 
     let tier = InMemoryTier::new();
     let cache =
@@ -197,6 +203,7 @@ async fn an_async_write_never_blocks_while_other_processes_are_slow() {
     tier.freeze();
     let mut waiting = Box::pin(runtime.scope(borrows(&tx)));
     assert!(poll_once(&mut waiting).is_pending());
+    assert!(runtime.scope(stacked(&tx)).now_or_never().is_none());
     assert!(runtime.scope(opaque(&tx)).now_or_never().is_some());
     assert_eq!(runtime.default_cache().stats().unconfirmed_writes, 0);
 }

@@ -147,7 +147,7 @@ fn the_options_hold_for_the_future() {
 }
 
 #[test]
-fn the_body_runs_and_invalidates_at_once_and_a_future_that_never_runs_costs_no_load() {
+fn the_body_runs_and_invalidates_at_once_and_a_future_that_never_runs_does_not_pause_caching() {
     #[invalidates(heat(1))]
     fn at_once(row: &AtomicU64) -> impl Future<Output = ()> + use<> {
         row.store(2, SeqCst);
@@ -163,6 +163,18 @@ fn the_body_runs_and_invalidates_at_once_and_a_future_that_never_runs_costs_no_l
         drop(confirmation);
         assert!(is_cached(1));
     });
+}
+
+#[test]
+fn a_future_that_never_runs_is_in_doubt_because_the_body_may_have_spawned_the_write() {
+    let clock = ManualClock::new();
+    let runtime = runtime_over(HydraCache::local().clock(clock.clone()).build());
+    let _runtime = runtime.enter();
+    drop(opaque(End::Value));
+    heat(1);
+    clock.advance(Duration::from_secs(10));
+    runtime.default_cache().sweep();
+    assert!(!is_cached(1));
 }
 
 #[test]
@@ -284,6 +296,10 @@ fn a_future_that_cannot_be_wrapped_is_reported() {
         None
     }
     #[invalidates(heat(1))]
+    fn several() -> Vec<BoxFuture<'static, ()>> {
+        Vec::new()
+    }
+    #[invalidates(heat(1))]
     fn may_not_outlive<Row>(work: BoxFuture<'_, Row>) -> BoxFuture<'_, Row> {
         work
     }
@@ -299,7 +315,8 @@ fn a_future_that_cannot_be_wrapped_is_reported() {
         }
     }
 
-    let writes: [fn(); 7] = [
+    let writes: [fn(); 8] = [
+        || drop(several()),
         || drop(cloneable()),
         || drop(named()),
         || drop(checked()),

@@ -24,7 +24,7 @@ pub fn report_future() {
     });
 }
 
-/// Asks about the return type `R`. Method resolution tries `self`, then `&self`.
+/// Asks about the return type `R`. Method resolution tries `self`, then `&self`, then `&mut self`.
 #[derive(Debug)]
 pub struct FutureProbe<R>(PhantomData<fn() -> R>);
 
@@ -43,21 +43,22 @@ pub trait IsFuture: Sized {
 
 impl<R: IntoFuture> IsFuture for FutureProbe<R> {}
 
-/// The same in a `Result` or an `Option`.
-pub trait HoldsFuture: Sized {
+/// The same in a `Result`, an `Option` or a `Vec`.
+pub trait HoldsFuture {
     /// `true`.
-    fn __is_future(self) -> bool {
+    fn __is_future(&self) -> bool {
         true
     }
 }
 
 impl<F: IntoFuture, E> HoldsFuture for FutureProbe<Result<F, E>> {}
 impl<F: IntoFuture> HoldsFuture for FutureProbe<Option<F>> {}
+impl<F: IntoFuture> HoldsFuture for FutureProbe<Vec<F>> {}
 
 /// Any other type.
 pub trait IsNoFuture {
     /// `false`.
-    fn __is_future(&self) -> bool {
+    fn __is_future(&mut self) -> bool {
         false
     }
 }
@@ -71,13 +72,15 @@ impl<R> IsNoFuture for FutureProbe<R> {}
 /// type has it, and a parameter only with that bound.
 pub trait BoxedFuture: Future + Sized {
     /// Boxes the wrapper.
-    fn boxed_again<H: Hold<Self::Output>>(wrapper: ReturnedFuture<Self, H>) -> Self;
+    fn boxed_again<H: Hold<Self::Output>>(wrapper: Wrapper<Self, H>) -> Self;
 }
+
+type Wrapper<F, H> = ReturnedFuture<F, fn() -> OutputProbe<<F as Future>::Output>, H>;
 
 macro_rules! boxed_future {
     ($($bound:ident)*) => {
         impl<'a, T: Unpin + 'a> BoxedFuture for Pin<Box<dyn Future<Output = T> $(+ $bound)* + 'a>> {
-            fn boxed_again<H: Hold<T>>(wrapper: ReturnedFuture<Self, H>) -> Self {
+            fn boxed_again<H: Hold<T>>(wrapper: Wrapper<Self, H>) -> Self {
                 Box::pin(wrapper)
             }
         }
@@ -131,7 +134,7 @@ impl<R: BoxedFuture> BoxAgain<R> {
         hold: impl Hold<R::Output>,
         has_failed: fn(&R::Output) -> bool,
     ) -> R {
-        R::boxed_again(after.around(future, hold, has_failed))
+        R::boxed_again(after.around(future, output_probe as fn() -> _, hold, has_failed))
     }
 }
 

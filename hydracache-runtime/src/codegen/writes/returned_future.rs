@@ -8,12 +8,13 @@ use std::task::{Context, Poll, ready};
 
 use futures_util::future::BoxFuture;
 
-use super::held_output::Hold;
+use super::held_output::{Hold, OutputProbe};
 use super::invalidates::Guard;
 use super::published::{Confirmation, Published};
 use super::write_body::WriteTargets;
 use crate::base::sync::PlainMutex;
 use crate::cache::pending_invalidation::PendingInvalidation;
+use crate::engine::InDoubtWrite;
 
 /// The invalidation that follows the future of a write.
 #[derive(Debug)]
@@ -40,23 +41,26 @@ impl AfterFuture {
 
     /// For `at = "after_ok"`.
     #[inline]
-    pub fn only_after_ok(self) -> Self {
-        Self { only_after_ok: true, ..self }
+    pub fn only_after_ok(mut self) -> Self {
+        self.only_after_ok = true;
+        self
     }
 
     /// For a function with several write attributes.
     #[inline]
-    pub fn stacked(self, has_inner: bool, has_outer: bool) -> Self {
-        Self { neighbours: (has_inner, has_outer), ..self }
+    pub fn stacked(mut self, has_inner: bool, has_outer: bool) -> Self {
+        self.neighbours = (has_inner, has_outer);
+        self
     }
 
     /// Wraps the future. `has_failed` tells an error from a value.
-    pub fn around<F: Future, H: Hold<F::Output>>(
+    pub fn around<F: Future, N: FnOnce() -> OutputProbe<F::Output>, H: Hold<F::Output>>(
         self,
         future: F,
+        _: N,
         _: H,
         has_failed: fn(&F::Output) -> bool,
-    ) -> ReturnedFuture<F, H> {
+    ) -> ReturnedFuture<F, N, H> {
         ReturnedFuture {
             future: Some(Box::pin(future)),
             progress: PlainMutex::new(Progress::NotPolled(self)),
@@ -72,31 +76,53 @@ impl AfterFuture {
     }
 
     /// Call it in the first poll: only there the frame has the stack of an outer attribute.
-    fn begin(self) -> Writing {
+    fn begin(mut self) -> Writing {
         let (has_inner, has_outer) = self.neighbours;
-        let guard = Guard::at(self.targets, self.place).stacked(has_inner, has_outer);
+        let guard = Guard::at(mem::take(&mut self.targets), self.place).stacked(has_inner, has_outer);
         Writing { targets: guard.targets(&[], &[]), guard, only_after_ok: self.only_after_ok }
     }
 }
 
-/// Acts like the future of an `async` write. If it is dropped before its first poll, it has written nothing,
-/// and invalidates nothing.
+impl Drop for AfterFuture {
+    /// The future was never polled. Usually it has written nothing, so caching goes on. But the body may have
+    /// spawned the write, so the invalidation is repeated later.
+    fn drop(&mut self) {
+        for pending in &self.targets {
+            pending.mark_in_doubt(InDoubtWrite::Failed);
+        }
+    }
+}
+
+/// A closure that only names the output of a future, and is never called.
+///
+/// As a type parameter of the wrapper, the output would have to outlive the future. As `F::Output`, the
+/// compiler would prove `F: Future` again for each `Send`, which fails for some closures with lifetimes.
+pub trait NamesOutput {
+    /// The output.
+    type Output;
+}
+
+impl<R, N: FnOnce() -> OutputProbe<R>> NamesOutput for N {
+    type Output = R;
+}
+
+/// Acts like the future of an `async` write.
 ///
 /// It borrows only what `F` borrows, and has each auto trait that `F` has. For that it needs the two mutexes,
 /// which are never locked.
 #[allow(missing_debug_implementations, reason = "a future need not be `Debug`")]
-pub struct ReturnedFuture<F: Future, H: Hold<F::Output>> {
+pub struct ReturnedFuture<F, N: NamesOutput, H: Hold<N::Output>> {
     /// `None` once it has ended. As the first field, it is dropped before the guard invalidates.
     future: Option<Pin<Box<F>>>,
     progress: PlainMutex<Progress>,
     held: PlainMutex<Option<H::Held>>,
-    has_failed: fn(&F::Output) -> bool,
+    has_failed: fn(&N::Output) -> bool,
 }
 
 // The future is boxed, and the output is never pinned.
-impl<F: Future, H: Hold<F::Output>> Unpin for ReturnedFuture<F, H> {}
+impl<F, N: NamesOutput, H: Hold<N::Output>> Unpin for ReturnedFuture<F, N, H> {}
 
-impl<F: Future, H: Hold<F::Output>> Future for ReturnedFuture<F, H> {
+impl<F: Future, N: NamesOutput<Output = F::Output>, H: Hold<F::Output>> Future for ReturnedFuture<F, N, H> {
     type Output = F::Output;
 
     fn poll(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<F::Output> {

@@ -72,6 +72,33 @@ fn has_generic_output<Row: Default + Unpin>() -> Boxed<'static, Rc<Row>> {
     Box::pin(async { Rc::default() })
 }
 
+struct SaveResult<T>(T);
+
+#[invalidates(heat(id))]
+fn is_only_named_like_a_result(id: u64) -> impl Future<Output = SaveResult<impl Into<u64>>> {
+    ready(SaveResult(id))
+}
+
+#[invalidates(heat(1))]
+fn passes_on<F: Future<Output = u64>>(work: F) -> impl Future<Output = u64> {
+    work
+}
+
+/// A future only for the one lifetime that its closure accepts.
+struct Call<A, F>(A, F);
+
+impl<A: Copy, F: Fn(A) -> u64> Future for Call<A, F> {
+    type Output = u64;
+
+    fn poll(self: Pin<&mut Self>, _: &mut Context<'_>) -> Poll<u64> {
+        Poll::Ready(self.1(self.0))
+    }
+}
+
+fn in_a_task(name: String) -> impl Future<Output = u64> + Send {
+    async move { passes_on(Call(name.as_str(), |name| str::len(name) as u64)).await }
+}
+
 struct Ticket {
     id: u64,
 }
@@ -143,7 +170,9 @@ async fn each_future_gives_its_value() {
         takes_its_target_from_the_future().await,
         layer.call(layer.0()).await.unwrap(),
         layer.save(1).await,
+        is_only_named_like_a_result(1).await.0.into(),
+        in_a_task("a".into()).await,
         layer.save_later(1).await.unwrap(),
     ];
-    assert_eq!(values, [1; 15]);
+    assert_eq!(values, [1; 17]);
 }
