@@ -194,9 +194,10 @@ fn with_inferred_opaques(ty: &Type) -> Type {
     struct Inferring;
     impl VisitMut for Inferring {
         fn visit_type_mut(&mut self, ty: &mut Type) {
-            match ty {
-                Type::ImplTrait(_) => *ty = syn::parse_quote!(_),
-                _ => visit_mut::visit_type_mut(self, ty),
+            if as_opaque(ty).is_some() {
+                *ty = syn::parse_quote!(_);
+            } else {
+                visit_mut::visit_type_mut(self, ty);
             }
         }
     }
