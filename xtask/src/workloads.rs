@@ -6,7 +6,6 @@ use std::path::Path;
 use crate::{release, workspace};
 
 const SOURCE: &str = "ui-tests/compatibility/tests/workloads";
-const TABLE: &str = "figures.md";
 
 /// The package of the workloads in a release, and its test program. The release may have its own `workloads`.
 const PACKAGE: &str = "later_workloads";
@@ -23,7 +22,7 @@ tempfile.workspace = true
 tokio = { workspace = true, features = ["macros", "test-util"] }
 "#;
 
-/// Runs the workloads. With `record`, their figures replace the column of the commit, or that of today.
+/// Runs the workloads. With `record`, their figures replace those in the table.
 pub(crate) fn run(commit: Option<&str>, record: bool) -> anyhow::Result<()> {
     // With the selection of the other tests, most dependencies are compiled already.
     let mut command = workspace::cargo(&["test", "--workspace", "--all-features", "--test"]);
@@ -39,11 +38,7 @@ pub(crate) fn run(commit: Option<&str>, record: bool) -> anyhow::Result<()> {
     command.args([PACKAGE, "--config=profile.dev.package.tokio.opt-level=1", "--target-dir"]);
     command.arg(workspace::target()?).args(["--", "--nocapture"]);
     command.current_dir(root).env("HYDRACACHE_WORKLOADS_RELEASE", commit);
-    workspace::run(command)?;
-    if record {
-        fs::copy(copy.join(TABLE), source.join(TABLE))?;
-    }
-    Ok(())
+    workspace::run(command)
 }
 
 fn add_package(root: &Path) -> anyhow::Result<()> {

@@ -24,7 +24,7 @@ mod writes;
 use meter::Figures;
 use replicas::Place::{Memory, Redis};
 use shop::Style::{Derived, Plain, Untagged, Wide};
-use table::{TODAY, Table};
+use table::Table;
 
 type Workload = (&'static str, fn() -> Figures);
 
@@ -91,7 +91,7 @@ const WORKLOADS: &[Workload] = &[
 fn no_workload_is_worse_than_recorded() {
     let variable = |name| std::env::var(name).ok();
     let only = variable("HYDRACACHE_WORKLOAD").unwrap_or_default();
-    let column = variable("HYDRACACHE_WORKLOADS_RELEASE").unwrap_or_else(|| TODAY.to_owned());
+    let is_earlier_release = variable("HYDRACACHE_WORKLOADS_RELEASE").is_some();
     let records = variable("HYDRACACHE_WORKLOADS_RECORD").is_some();
     let chosen: Vec<_> = WORKLOADS.iter().filter(|(name, _)| name.contains(&only)).collect();
     assert!(!chosen.is_empty(), "no workload has `{only}` in its name");
@@ -104,7 +104,7 @@ fn no_workload_is_worse_than_recorded() {
         println!("{workload}");
         let figures = run();
         if records {
-            table.record(workload, &figures, &column);
+            table.record(workload, &figures);
         }
         table.print(workload, &figures);
         faults.extend(table.faults(workload, &figures));
@@ -114,7 +114,7 @@ fn no_workload_is_worse_than_recorded() {
     }
     // An earlier release is only measured.
     assert!(
-        faults.is_empty() || column != TODAY,
+        faults.is_empty() || is_earlier_release,
         "see `Workloads` in tests/README.md:\n{}",
         faults.join("\n")
     );
