@@ -33,6 +33,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
         with:
+          # The examples of earlier releases come from git.
           fetch-depth: 0
       - uses: mamba-org/setup-micromamba@v2
         with:
@@ -46,7 +47,7 @@ jobs:
         with:
           key: ${{ matrix.part }}
           save-if: ${{ github.ref == 'refs/heads/main' }}
-      - run: .ci/run ${{ matrix.part }}
+      - run: .ci/run --install ${{ matrix.part }}
 
   stable:
     name: with current stable Rust

@@ -48,10 +48,10 @@ jobs:
     steps:
       - uses: actions/checkout@v4
         with:
-          # The rolling upgrade builds earlier releases.
+          # The rolling upgrade and the earlier examples come from git.
           fetch-depth: 0
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
       - run: git config --global --add safe.directory "$PWD" && apt-get update && rustup component add clippy
-      - run: cargo xtask soak --times 10 ${{ matrix.part }}
+      - run: cargo xtask soak --install --times 10 ${{ matrix.part }}

@@ -1,8 +1,7 @@
 //! `cargo xtask earlier-examples`: the examples of earlier releases run unchanged with today's library.
 //!
-//! The small ones without a server have copies in the repository, because a shallow clone has no history. The
-//! soak takes the others from git. An example is left out if today's has the same code: `examples/tests` runs
-//! that one.
+//! They come from git. The test command runs the small ones, and the soak those that use a server. An example
+//! is left out if an older release has the same code, or if today's has: `examples/tests` runs that one.
 
 mod compiler;
 mod example;
@@ -22,69 +21,45 @@ use crate::workspace;
 use compiler::Compiler;
 use example::Example;
 
-/// Has a folder for each release. At that depth, a copy finds `examples/data` as its original does.
-const COPIES: &str = "examples/releases";
+/// If this variable is set, a clone without the releases fails the test command.
+const REQUIRED: &str = "HYDRACACHE_TEST_HISTORY";
 
-/// In the folder of a release: the output that its tests have expected.
-const LAST_LINES: &str = "last_lines.txt";
-
-/// Runs the copies, or with `from_git` the other examples. `only` is a part of `<release>/<example>`.
-pub(crate) fn run(from_git: bool, only: &str) -> anyhow::Result<()> {
+/// Runs the small examples, or those with servers. `only` is a part of `<release>/<example>`.
+pub(crate) fn run(with_servers: bool, only: &str) -> anyhow::Result<()> {
+    release::ensure_history()?;
+    let mut examples = earlier()?;
+    examples.retain(|example| usage::is_small(example) != with_servers && example.label().contains(only));
     // Any test program gives the dependencies the features that they have in the other tests.
     let build =
         workspace::cargo(&["build", "--workspace", "--all-features", "--lib", "--test=no_allocation"]);
-    let examples = if from_git { without_a_copy()? } else { with_new_code(copies()?, todays()?) };
-    let examples = examples.into_iter().filter(|example| example.label().contains(only)).collect();
-    check_all(examples, &Compiler::after(build)?, from_git.then(Servers::start).transpose()?.as_ref())
+    check_all(examples, &Compiler::after(build)?, with_servers.then(Servers::start).transpose()?.as_ref())
 }
 
-/// Runs the copies with the libraries that this cargo command builds.
-pub(crate) fn run_copies(build: Command) -> anyhow::Result<()> {
-    check_all(with_new_code(copies()?, todays()?), &Compiler::after(build)?, None)
-}
-
-/// Copies the small examples of a release, unless a copy has the same code.
-pub(crate) fn freeze(commit: &str) -> anyhow::Result<()> {
-    let folder = workspace::root().join(COPIES).join(commit);
-    let others = copies()?.into_iter().filter(|copy| copy.release != commit).collect();
-    let mut last_lines = Vec::new();
-    for example in with_new_code(of_release(commit)?, others).into_iter().filter(usage::is_small) {
-        fs::create_dir_all(&folder)?;
-        fs::copy(&example.main, folder.join(format!("{}.rs", example.name)))?;
-        last_lines.extend(example.last_line.map(|line| line + "\n"));
-        fs::write(folder.join(LAST_LINES), last_lines.concat())?;
-    }
-    Ok(())
-}
-
-fn todays() -> anyhow::Result<Vec<Example>> {
-    Example::all_in(&workspace::root().join("examples/src/bin"), "today", &[])
-}
-
-fn copies() -> anyhow::Result<Vec<Example>> {
-    let mut all = Vec::new();
-    for commit in RELEASES {
-        let folder = workspace::root().join(COPIES).join(commit);
-        if folder.exists() {
-            let last_lines = fs::read_to_string(folder.join(LAST_LINES))?;
-            all.extend(Example::all_in(&folder, commit, &last_lines.lines().collect::<Vec<_>>())?);
+/// Runs the small examples with the libraries that this cargo command builds.
+pub(crate) fn run_small(build: Command) -> anyhow::Result<()> {
+    if let Err(error) = release::ensure_history() {
+        if std::env::var_os(REQUIRED).is_some() {
+            return Err(error);
         }
+        eprintln!("warning: the examples of earlier releases are left out: {error}");
+        return Ok(());
     }
-    Ok(all)
+    let mut examples = earlier()?;
+    examples.retain(usage::is_small);
+    check_all(examples, &Compiler::after(build)?, None)
 }
 
-fn of_release(commit: &str) -> anyhow::Result<Vec<Example>> {
-    let package = release::unpack(commit)?.join("examples");
-    let tests = fs::read_to_string(package.join("tests/programs.rs"))?;
-    Example::all_in(&package.join("src/bin"), commit, &tests.split('"').collect::<Vec<_>>())
-}
-
-fn without_a_copy() -> anyhow::Result<Vec<Example>> {
+/// The examples of all releases whose code differs from today's.
+fn earlier() -> anyhow::Result<Vec<Example>> {
+    let target = workspace::target()?;
     let mut all = Vec::new();
     for commit in RELEASES {
-        all.extend(of_release(commit)?);
+        let package = release::unpack_examples(commit, &target)?;
+        let tests = fs::read_to_string(package.join("tests/programs.rs"))?;
+        all.extend(Example::all_in(&package.join("src/bin"), commit, &tests.split('"').collect::<Vec<_>>())?);
     }
-    Ok(with_new_code(all, todays()?.into_iter().chain(copies()?).collect()))
+    let todays = Example::all_in(&workspace::root().join("examples/src/bin"), "today", &[])?;
+    Ok(with_new_code(all, todays))
 }
 
 /// One example for each code that none of the `known` has.

@@ -4,8 +4,6 @@
 use std::collections::BTreeMap;
 use std::time::Instant;
 
-use cargo_metadata::Package;
-
 use crate::workspace;
 
 /// The features that CI builds for each change, as `package/feature`; the soak builds all. Each line is one
@@ -15,7 +13,8 @@ const MAIN_FEATURES: [&[&str]; 2] =
 
 /// Runs `cargo check` without features, with the default features, and with each single feature.
 pub(crate) fn check_all() -> anyhow::Result<()> {
-    let (published, macros) = (published()?, format!("hydracache-macros@{}", env!("CARGO_PKG_VERSION")));
+    let (published, macros) =
+        (workspace::published()?, format!("hydracache-macros@{}", env!("CARGO_PKG_VERSION")));
     for package in &published {
         for selection in selections(&package.features) {
             // With the macros in each build, `syn` has the same features in most. So they share what depends
@@ -29,7 +28,7 @@ pub(crate) fn check_all() -> anyhow::Result<()> {
 /// Runs `cargo check` with [`MAIN_FEATURES`]. One crate may hide there that another lacks a feature of a
 /// dependency.
 pub(crate) fn check_main() -> anyhow::Result<()> {
-    let packages: Vec<_> = published()?.iter().map(workspace::specification).collect();
+    let packages: Vec<_> = workspace::published()?.iter().map(workspace::specification).collect();
     let check =
         |features: &&[&str]| check(&packages, &["--no-default-features", "--features", &features.join(",")]);
     MAIN_FEATURES.iter().try_for_each(check)
@@ -42,18 +41,6 @@ fn check(packages: &[String], selection: &[&str]) -> anyhow::Result<()> {
     workspace::run(command)?;
     println!("{line} ({:.1} s)", started.elapsed().as_secs_f64());
     Ok(())
-}
-
-fn published() -> anyhow::Result<Vec<Package>> {
-    let published: Vec<_> =
-        workspace::members(&workspace::root())?.into_iter().filter(is_published).collect();
-    anyhow::ensure!(!published.is_empty(), "no crate of the workspace can be published");
-    Ok(published)
-}
-
-/// `publish = false` in a manifest is an empty list of registries.
-fn is_published(package: &Package) -> bool {
-    package.publish.as_ref().is_none_or(|registries| !registries.is_empty())
 }
 
 /// The arguments of each build: no features, each single feature, and the default features if there are any.

@@ -20,6 +20,7 @@ mod public_api;
 mod readme;
 mod release;
 mod runner;
+mod rust_version;
 mod servers;
 mod soak;
 mod suite;
@@ -31,10 +32,14 @@ use std::process::ExitCode;
 
 use clap::Parser as _;
 
-use crate::cli::Task;
+use crate::cli::{CommandLine, Task};
 
 fn main() -> ExitCode {
-    match run(Task::parse()) {
+    let line = CommandLine::parse();
+    if line.install {
+        servers::allow_sudo();
+    }
+    match run(line.task) {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
             eprintln!("error: {error:#}");
@@ -51,8 +56,9 @@ fn run(task: Task) -> anyhow::Result<()> {
         Task::Prove { minutes, debug } => prove::run(minutes.as_deref(), debug),
         Task::Upgrade { commit, bus: true, .. } => upgrade::bus::run(commit.as_deref()),
         Task::Upgrade { commit, samples, .. } => upgrade::run(commit.as_deref(), samples),
-        Task::EarlierExamples { freeze: Some(commit), .. } => examples::freeze(&commit),
-        Task::EarlierExamples { only, from_git, .. } => examples::run(from_git, &only.unwrap_or_default()),
+        Task::EarlierExamples { only, with_servers } => {
+            examples::run(with_servers, &only.unwrap_or_default())
+        }
         Task::Workloads { commit, record } => workloads::run(commit.as_deref(), record),
         Task::Mistakes { only, record } => mistakes::run(&only.unwrap_or_default(), record),
         Task::Models => suite::run_models(),
@@ -73,6 +79,7 @@ fn run(task: Task) -> anyhow::Result<()> {
         Task::CheckCompatibility { record, .. } => compatibility::check(record),
         Task::CheckFeatures { quick: true } => features::check_main(),
         Task::CheckFeatures { quick: false } => features::check_all(),
+        Task::CheckRustVersion => rust_version::check(),
         Task::CheckPlatforms { platforms } => platforms::check(&platforms),
         Task::BuildTime { check: true, .. } => build_time::check(),
         Task::BuildTime { memoize: true, .. } => build_time::memoize::compare(),

@@ -9,7 +9,7 @@ use std::process::{Command, Stdio};
 use anyhow::{Context as _, ensure};
 use clap::Parser as _;
 
-use crate::cli::Task;
+use crate::cli::CommandLine;
 use crate::workspace;
 
 pub(crate) fn check() -> anyhow::Result<()> {
@@ -18,7 +18,8 @@ pub(crate) fn check() -> anyhow::Result<()> {
     ensure!(commands.len() > 2, "README.md has lost its commands");
     for words in &commands {
         let accepted = match words[0] {
-            "xtask" => Task::try_parse_from(words).map(drop).map_err(Into::into),
+            "xtask" => CommandLine::try_parse_from(words).map(drop).map_err(Into::into),
+            "demo" => plan_demo(),
             _ => plan(without_running(words)),
         };
         accepted.with_context(|| format!("README.md: `cargo {}` does not work", words.join(" ")))?;
@@ -41,6 +42,14 @@ fn default_crates() -> anyhow::Result<usize> {
     Ok(lines.lines().map(|line| line.trim_end_matches(" (*)")).collect::<BTreeSet<_>>().len())
 }
 
+/// The alias ends with `--`, so cargo would pass the options of `plan` to the program.
+fn plan_demo() -> anyhow::Result<()> {
+    let config = std::fs::read_to_string(workspace::root().join(".cargo/config.toml"))?;
+    let alias = config.lines().find_map(|line| line.strip_prefix("demo = \"")?.strip_suffix(" --\""));
+    let alias = alias.context(".cargo/config.toml has no alias `demo` that ends with `--`")?;
+    plan(without_running(&alias.split(' ').collect::<Vec<_>>()))
+}
+
 /// The same command without starting a program or a browser.
 fn without_running(words: &[&str]) -> Command {
     let words = words.iter().filter(|word| **word != "--open");
@@ -58,7 +67,7 @@ fn plan(mut command: Command) -> anyhow::Result<()> {
 fn commands(readme: &str) -> Vec<Vec<&str>> {
     let rests = readme.split("cargo ").skip(1).filter_map(|rest| rest.split(['`', '#', '\n']).next());
     let all = rests.map(|rest| rest.split_whitespace().take_while(|word| *word != "--").collect::<Vec<_>>());
-    all.filter(|words| words.first() == Some(&"xtask") || words.contains(&"-p")).collect()
+    all.filter(|words| matches!(words.first(), Some(&("xtask" | "demo"))) || words.contains(&"-p")).collect()
 }
 
 #[cfg(test)]
@@ -70,6 +79,12 @@ mod tests {
         let readme =
             "A=1 cargo run -p a -- --replay # why\ncargo xtask test\n`cargo add b`, `cargo doc -p c` or";
         assert_eq!(commands(readme), [&["run", "-p", "a"][..], &["xtask", "test"], &["doc", "-p", "c"]]);
+    }
+
+    #[test]
+    fn the_alias_of_the_demo_is_checked() {
+        assert_eq!(commands("A=1 cargo demo --replay # why"), [["demo", "--replay"]]);
+        plan_demo().unwrap();
     }
 
     #[test]

@@ -5,31 +5,27 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use anyhow::Context as _;
+use tempfile::TempDir;
 
 use crate::workspace::{self, output};
 
-/// The releases whose examples, stored data and processes are tested with today's code, oldest first.
-pub(crate) const RELEASES: [&str; 12] = [
+/// The releases whose examples and processes are tested with today's code, oldest first.
+pub(crate) const RELEASES: &[&str] = &[
     "f0551b1", "f41efbd", "ef48b14", "1ec29d25", "976df31d", "a0119037", "d62a13fe", "c446e556", "b4d9adba",
-    "73a42aca", "98ca81bb", "7562562d",
+    "73a42aca", "98ca81bb", "7562562d", "e8f3253d",
 ];
+
+/// Fails unless git has each release. A shallow clone or a source archive has none.
+pub(crate) fn ensure_history() -> anyhow::Result<()> {
+    RELEASES.iter().try_for_each(|commit| short_id(commit).map(drop))
+}
 
 /// Unpacks a commit into `target/releases`, unless it is there. Returns its folder.
 pub(crate) fn unpack(commit: &str) -> anyhow::Result<PathBuf> {
-    let revision = format!("{commit}^{{commit}}");
-    let id = output(git().args(["rev-parse", "--verify", "--short=7", "--end-of-options", &revision]))
-        .with_context(|| {
-            format!("there is no commit `{commit}`; a shallow clone needs `git fetch --unshallow`")
-        })?;
-    let releases = workspace::target()?.join("releases");
-    let folder = releases.join(&id);
+    let id = short_id(commit)?;
+    let folder = workspace::target()?.join("releases").join(&id);
     if !folder.exists() {
-        fs::create_dir_all(&releases)?;
-        // An interrupted run must not leave half of a release behind.
-        let scratch = tempfile::tempdir_in(&releases)?;
-        let archive = scratch.path().join("source.tar");
-        output(git().args(["archive", "--prefix=source/", "--output"]).arg(&archive).arg(&id))?;
-        output(Command::new("tar").arg("-xf").arg(&archive).current_dir(scratch.path()))?;
+        let scratch = extract(&id, ".", &folder)?;
         // Cargo knows a package by its version and its path in the workspace. With a version of its own, the
         // release shares the compiled dependencies in the target folder, but none of our crates.
         let manifest = scratch.path().join("source/Cargo.toml");
@@ -43,6 +39,36 @@ pub(crate) fn unpack(commit: &str) -> anyhow::Result<PathBuf> {
         fs::rename(scratch.path().join("source"), &folder)?;
     }
     Ok(folder)
+}
+
+/// Unpacks only the package `examples` of a commit, unless it is there. Returns the folder of that package.
+pub(crate) fn unpack_examples(commit: &str, target: &Path) -> anyhow::Result<PathBuf> {
+    let folder = target.join("earlier-examples").join(commit);
+    if !folder.exists() {
+        let scratch = extract(commit, "examples", &folder)?;
+        fs::rename(scratch.path().join("source"), &folder)?;
+    }
+    Ok(folder.join("examples"))
+}
+
+fn short_id(commit: &str) -> anyhow::Result<String> {
+    let revision = format!("{commit}^{{commit}}");
+    let id = output(git().args(["rev-parse", "--verify", "--short=7", "--end-of-options", &revision]));
+    id.with_context(|| {
+        format!("there is no commit `{commit}`; a shallow clone needs `git fetch --unshallow`")
+    })
+}
+
+/// Writes a path of a commit into `source`, in a temporary folder next to the destination. The caller renames
+/// it, so that an interrupted run does not leave half of a release behind.
+fn extract(commit: &str, path: &str, destination: &Path) -> anyhow::Result<TempDir> {
+    let parent = destination.parent().context("the destination has no parent")?;
+    fs::create_dir_all(parent)?;
+    let scratch = tempfile::tempdir_in(parent)?;
+    let archive = scratch.path().join("source.tar");
+    output(git().args(["archive", "--prefix=source/", "--output"]).arg(&archive).args([commit, path]))?;
+    output(Command::new("tar").arg("-xf").arg(&archive).current_dir(scratch.path()))?;
+    Ok(scratch)
 }
 
 /// Copies a folder that has only files.
@@ -69,4 +95,23 @@ fn git() -> Command {
     let mut git = Command::new("git");
     git.current_dir(workspace::root());
     git
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_changelog_marks_exactly_the_tested_releases() {
+        let changelog = fs::read_to_string(workspace::root().join("CHANGELOG.md")).unwrap();
+        let rows = changelog.lines().rev().filter(|line| line.ends_with("| ✓ |"));
+        let marked: Vec<_> = rows.filter_map(|row| row.split('`').nth(1)).collect();
+        assert_eq!(marked, RELEASES);
+    }
+
+    #[test]
+    fn a_missing_commit_is_reported_with_its_fix() {
+        let error = short_id("0000000").unwrap_err().to_string();
+        assert!(error.contains("`0000000`") && error.contains("git fetch --unshallow"), "{error}");
+    }
 }

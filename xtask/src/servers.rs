@@ -20,7 +20,7 @@ use std::io;
 use anyhow::Context as _;
 
 use chromedriver::ChromeDriver;
-pub(crate) use install::ensure_installed as install;
+pub(crate) use install::{allow_sudo, ensure_installed as install, may_use_sudo};
 use keeper::Keeper;
 pub(crate) use keeper::Server;
 use postgres::Postgres;
@@ -160,8 +160,8 @@ impl Servers {
         }
         install(&[&wanted[..], &[&LIBPQ, &NGINX]].concat())?;
         for proxy in [&PGBOUNCER, &TWEMPROXY] {
-            if install(&[proxy]).is_err() {
-                eprintln!("warning: the package {} cannot be installed; its test is left out", proxy.package);
+            if let Err(error) = install(&[proxy]) {
+                eprintln!("warning: the test of {} is left out, because {error}", proxy.name);
             }
         }
         if !is_set(std::env::var_os(MYSQL.variable).as_deref()) && conda::MYSQL.provide()? {

@@ -103,7 +103,7 @@ mod tests {
         for job in parts::jobs() {
             match job.run {
                 Run::Xtask(words) => {
-                    crate::cli::Task::try_parse_from([&["xtask"], words].concat()).unwrap();
+                    crate::cli::CommandLine::try_parse_from([&["xtask"], words].concat()).unwrap();
                 }
                 Run::Script(words) => assert!(workspace::root().join(words[0]).is_file(), "{words:?}"),
                 Run::Tests(_) | Run::WithoutServers => {}

@@ -23,7 +23,7 @@ pub(crate) fn run() -> anyhow::Result<()> {
     let programs = run.step("build", || runner::build(cargo_test()))?;
     run.step("check-soak", || soak::coverage::check(&programs))?;
     run.tests("tests", || run_tests(with(&servers, all_tests()?)))?;
-    run.step("earlier examples", || examples::run_copies(on_workspace(&["test", "--tests", "--no-run"])))?;
+    run.step("earlier examples", || examples::run_small(on_workspace(&["test", "--tests", "--no-run"])))?;
     run.tests("models and documentation tests", || models_beside(with(&servers, documentation_tests())))?;
     run.finish();
     Ok(())

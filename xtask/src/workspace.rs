@@ -97,6 +97,18 @@ pub(crate) fn members(root: &Path) -> anyhow::Result<Vec<Package>> {
     Ok(without_dependencies(root)?.packages)
 }
 
+/// The packages of this workspace that can be published.
+pub(crate) fn published() -> anyhow::Result<Vec<Package>> {
+    let published: Vec<_> = members(&root())?.into_iter().filter(is_published).collect();
+    ensure!(!published.is_empty(), "no crate of the workspace can be published");
+    Ok(published)
+}
+
+/// `publish = false` in a manifest is an empty list of registries.
+fn is_published(package: &Package) -> bool {
+    package.publish.as_ref().is_none_or(|registries| !registries.is_empty())
+}
+
 fn without_dependencies(root: &Path) -> anyhow::Result<Metadata> {
     let mut command = MetadataCommand::new();
     let metadata =

@@ -28,7 +28,8 @@ const OUTDATED: [(&str, &str); 2] = [
 
 /// Assertions that 1,000 callers share one load. A load that stalls on a busy machine gets a second one, so
 /// they are limits on time. Like the others, they count only in the part `speed` of the soak.
-const NEED_AN_IDLE_MACHINE: [&str; 2] = ["f41efbd/quickstart.rs:70:", "ef48b14/quickstart.rs:71:"];
+const NEED_AN_IDLE_MACHINE: [&str; 2] =
+    ["f41efbd/examples/src/bin/quickstart.rs:70:", "ef48b14/examples/src/bin/quickstart.rs:71:"];
 
 #[derive(Default)]
 pub(super) struct Addresses {

@@ -1,6 +1,7 @@
-//! Installs missing servers with apt-get, if that needs no password.
+//! Installs missing servers with apt-get: as root, or with `sudo` if the user has passed `--install`.
 
 use std::process::{Command, Stdio};
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use anyhow::bail;
 
@@ -13,6 +14,17 @@ const INSTALL: [&str; 4] = ["apt-get", "install", "-y", "--no-install-recommends
 /// Updates the package lists.
 const UPDATE: [&str; 2] = ["apt-get", "update"];
 
+static MAY_USE_SUDO: AtomicBool = AtomicBool::new(false);
+
+/// Applies `--install`, which holds for each task.
+pub(crate) fn allow_sudo() {
+    MAY_USE_SUDO.store(true, Ordering::Relaxed);
+}
+
+pub(crate) fn may_use_sudo() -> bool {
+    MAY_USE_SUDO.load(Ordering::Relaxed)
+}
+
 /// Installs missing servers. If that fails, the error lists them and says what to do.
 pub(crate) fn ensure_installed(kinds: &[&Kind]) -> anyhow::Result<()> {
     let missing = || kinds.iter().copied().filter(|kind| !(kind.is_installed)()).collect::<Vec<&Kind>>();
@@ -20,7 +32,9 @@ pub(crate) fn ensure_installed(kinds: &[&Kind]) -> anyhow::Result<()> {
     if absent.is_empty() {
         return Ok(());
     }
-    if let Some(before) = privilege().filter(|_| succeeds(&["apt-get", "--version"])) {
+    if let Some(before) = privilege(user::is_root(), may_use_sudo())
+        && succeeds(&[before, &["apt-get", "--version"]].concat())
+    {
         let install = install_line(&absent);
         // First with the present package lists, then with new ones. Exit codes do not count: a package can be
         // installed although its script failed to start the server.
@@ -36,9 +50,13 @@ pub(crate) fn ensure_installed(kinds: &[&Kind]) -> anyhow::Result<()> {
     bail!("{}", refusal(&missing()))
 }
 
-/// The prefix that runs a command as root, or `None` if that needs a password.
-fn privilege() -> Option<&'static [&'static str]> {
-    if user::is_root() { Some(&[]) } else { succeeds(&["sudo", "-n", "true"]).then_some(&["sudo", "-n"]) }
+/// The prefix that runs a command as root, if that is allowed. With `-n`, `sudo` asks for no password.
+fn privilege(is_root: bool, may_use_sudo: bool) -> Option<&'static [&'static str]> {
+    match (is_root, may_use_sudo) {
+        (true, _) => Some(&[]),
+        (false, true) => Some(&["sudo", "-n"]),
+        (false, false) => None,
+    }
 }
 
 /// Runs a command without output. Returns whether it succeeded.
@@ -65,13 +83,16 @@ fn install_line(kinds: &[&Kind]) -> Vec<&'static str> {
 
 /// The error with the missing servers, how to install them, and how to use other ones.
 fn refusal(missing: &[&Kind]) -> String {
-    let mut lines = vec!["the tests need programs that are missing and could not be installed:".to_owned()];
+    let mut lines = vec!["the tests need programs that are missing:".to_owned()];
     lines.extend(
         missing.iter().map(|kind| {
             format!("  {}: package {}, or the programs {}", kind.name, kind.package, kind.programs)
         }),
     );
     lines.push(format!("To install them on Debian or Ubuntu: sudo {}", install_line(missing).join(" ")));
+    if !may_use_sudo() && !user::is_root() {
+        lines.push("With `--install`, xtask runs that command if `sudo` needs no password.".to_owned());
+    }
     let variables: Vec<&str> =
         missing.iter().map(|kind| kind.variable).filter(|name| !name.is_empty()).collect();
     if !variables.is_empty() {
@@ -93,6 +114,13 @@ mod tests {
         assert!(text.contains("PostgreSQL: package postgresql, or the programs initdb, pg_ctl"));
         assert!(text.contains("sudo apt-get install -y --no-install-recommends postgresql mariadb-server"));
         assert!(text.contains("HYDRACACHE_TEST_POSTGRES, HYDRACACHE_TEST_MARIADB"));
+    }
+
+    #[test]
+    fn sudo_needs_the_flag_and_root_needs_neither() {
+        assert_eq!(privilege(false, false), None);
+        assert_eq!(privilege(false, true).unwrap(), ["sudo", "-n"]);
+        assert!(privilege(true, false).unwrap().is_empty());
     }
 
     #[test]

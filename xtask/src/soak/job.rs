@@ -4,7 +4,7 @@ use std::process::Command;
 
 use anyhow::Context as _;
 
-use crate::workspace;
+use crate::{servers, workspace};
 
 /// The engine and the protocol of the cluster. Optimising all crates would take longer than their races.
 const OPTIMISED: &[&str] = &[
@@ -88,7 +88,7 @@ impl Job {
 
     pub(super) fn command(&self) -> anyhow::Result<Command> {
         let mut command = match self.run {
-            Run::Xtask(words) => workspace::command(&std::env::current_exe()?, words),
+            Run::Xtask(words) => xtask(words)?,
             Run::Script(words) => workspace::command(&workspace::root().join(words[0]), &words[1..]),
             Run::Tests(tests) => tests.command()?,
             Run::WithoutServers => without_servers(),
@@ -100,6 +100,14 @@ impl Job {
     fn chosen_count(&self) -> Option<(&'static str, String)> {
         self.count.map(|(variable, usual)| (variable, std::env::var(variable).unwrap_or(usual.to_string())))
     }
+}
+
+fn xtask(words: &[&str]) -> anyhow::Result<Command> {
+    let mut command = workspace::command(&std::env::current_exe()?, words);
+    if servers::may_use_sudo() {
+        command.arg("--install");
+    }
+    Ok(command)
 }
 
 fn without_servers() -> Command {

@@ -47,6 +47,7 @@ const PACKAGES: &[Job] = &[
     Job::script("the packages under another name", &[".ci/check-packages", "renamed"]),
     Job::script("`hydracache-memoize` alone, with its oldest Rust", &[".ci/check-packages", "memoize"]),
     Job::script("the oldest versions of dependencies", &[".ci/check-minimum"]),
+    Job::xtask("the Rust that the newest dependencies need", &["check-rust-version"]),
     Job::script("the manifests of Kubernetes and the alert rules", &[".ci/check-manifests"]),
     Job::tests("registrations in a stripped build", "discovery", &["removes_unused_code"]),
 ];
@@ -146,7 +147,7 @@ const UPGRADE: &[Job] = &[
     Job::xtask("rolling deploys from each release", &["upgrade"]).count("HYDRACACHE_UPGRADE_WRITES", 100),
     Job::xtask("faults of a bus with a replica of an earlier release", &["upgrade", "--bus"])
         .count("HYDRACACHE_BUS_FAULTS", 45),
-    Job::xtask("the examples of each release that use servers", &["earlier-examples", "--from-git"]),
+    Job::xtask("the examples of each release that use servers", &["earlier-examples", "--with-servers"]),
 ];
 
 /// The limits that need an idle machine.
