@@ -172,10 +172,10 @@ fn actuator() {
 /// With a free port, and a short replay.
 #[test]
 fn airports_runs_with_the_arguments_of_the_readme() {
-    let lines = include_str!("../../README.md").lines().filter(|line| line.contains("--bin airports -- "));
+    let lines = include_str!("../../README.md").lines().filter(|line| line.contains("cargo demo --"));
     assert_eq!(lines.clone().count(), 3);
     for line in lines {
-        let (before, arguments) = line.split('#').next().unwrap().split_once(" -- ").unwrap();
+        let (before, arguments) = line.split('#').next().unwrap().split_once("cargo demo ").unwrap();
         let mut program = Command::new(env!("CARGO_BIN_EXE_airports"));
         program
             .envs(before.split(' ').filter_map(|word| word.split_once('=')))

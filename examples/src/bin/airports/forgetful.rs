@@ -1,7 +1,7 @@
 //! A write that lacks its `#[invalidates]`, on purpose. The audit finds it in a test, and on the live page:
 //!
 //! ```sh
-//! HYDRACACHE_AUDIT=10% cargo run -p hydracache-examples --bin airports -- --traffic --forget
+//! HYDRACACHE_AUDIT=10% cargo demo --traffic --forget
 //! ```
 
 use std::time::Duration;

@@ -2,8 +2,8 @@
 //! cache.
 //!
 //! ```sh
-//! cargo run --release -p hydracache-examples --bin airports -- --traffic  # serves HTTP and a live page on port 8080
-//! cargo run --release -p hydracache-examples --bin airports -- --replay   # replays the trace
+//! cargo demo --traffic  # serves HTTP and a live page on port 8080
+//! cargo demo --replay   # replays the trace
 //! ```
 //!
 //! Start reading with `repository.rs`, which contains the cached methods.
