@@ -73,6 +73,9 @@ pub(crate) async fn redis_records(
     // The second cache waits until the first one has stored the values.
     for cache in &caches {
         read(cache).await?;
+        // It does not wait for the inner values of a hit. The first releases cannot drain.
+        #[cfg(feature = "disk")]
+        cache.drain(Duration::from_secs(30)).await?;
     }
     let mut server = redis::Client::open(url)?.get_connection()?;
     let prefix = format!("{{{prefix}}}:");

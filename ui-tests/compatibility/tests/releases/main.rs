@@ -2,6 +2,8 @@
 #![allow(clippy::unwrap_used, reason = "a test that panics fails")]
 #![allow(deprecated, unused_imports, reason = "the programs were written before")]
 
+mod contents;
+mod coverage;
 mod disk;
 mod entities;
 mod program_of_1ec29d25;

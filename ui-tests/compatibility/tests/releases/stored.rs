@@ -17,7 +17,7 @@ use hydracache_db::outbox::{self, OutboxFollower};
 use hydracache_db::sqlx::sqlx::{self, SqlitePool};
 use redis::Commands as _;
 
-/// The files with this name, one for each release that has the format.
+/// The files with this name, one for each release that has changed their contents.
 pub(crate) fn samples(name: &str) -> Vec<PathBuf> {
     let releases = fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("samples")).unwrap();
     let files: Vec<_> =
