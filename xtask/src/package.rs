@@ -20,7 +20,7 @@ const VERSION: &str = env!("CARGO_PKG_VERSION");
 pub(crate) fn write(name: &str) -> anyhow::Result<()> {
     let (root, target) = (workspace::root(), workspace::target()?);
     let published = workspace::members(&root)?.into_iter().filter(|package| package.publish.is_none());
-    let crates: Vec<String> = published.map(|package| package.name.to_string()).collect();
+    let crates: Vec<String> = published.map(|package| package.name.clone()).collect();
     let name = Name::new(name, &crates, &fs::read_to_string(root.join("Cargo.lock"))?)?;
 
     let mut originals = cargo_package();
