@@ -4,7 +4,6 @@ use std::mem;
 use std::panic::{AssertUnwindSafe, Location, catch_unwind};
 
 use super::published::Published;
-use super::returned_future::AfterFuture;
 use super::stack::{Part, Stack};
 use super::write_body::WriteTargets;
 use crate::audit::OpenWrite;
@@ -47,7 +46,7 @@ pub fn pending_tag(choice: CacheChoice, cache: Option<&HydraCache>, tag: &Tag) -
 #[derive(Debug)]
 #[must_use = "it invalidates when it is dropped"]
 pub struct Guard {
-    pending: Vec<PendingInvalidation>,
+    pub(super) pending: Vec<PendingInvalidation>,
     /// Replaces the targets that use the result, if the write ends without one.
     of_any_result: Vec<PendingInvalidation>,
     pub(in crate::codegen) connections: Connections,
@@ -111,12 +110,6 @@ impl Guard {
         }
         self.stack.show_in(&targets.write());
         targets
-    }
-
-    /// Copies the targets, to invalidate them again after the future that the write returns.
-    pub fn repeated(self, after: &mut AfterFuture) -> Self {
-        after.keep(&self.pending);
-        self
     }
 
     /// The write did not happen: invalidates nothing.

@@ -69,17 +69,21 @@ impl AfterFuture {
         }
     }
 
-    pub(super) fn keep(&mut self, targets: &[PendingInvalidation]) {
-        if self.wraps {
-            self.targets = targets.to_vec();
-        }
-    }
-
     /// Call it in the first poll: only there the frame has the stack of an outer attribute.
     fn begin(mut self) -> Writing {
         let (has_inner, has_outer) = self.neighbours;
         let guard = Guard::at(mem::take(&mut self.targets), self.place).stacked(has_inner, has_outer);
         Writing { targets: guard.targets(&[], &[]), guard, only_after_ok: self.only_after_ok }
+    }
+}
+
+impl Guard {
+    /// Copies the targets, to invalidate them again after the future that the write returns.
+    pub fn repeated(self, after: &mut AfterFuture) -> Self {
+        if after.wraps {
+            after.targets.clone_from(&self.pending);
+        }
+        self
     }
 }
 
