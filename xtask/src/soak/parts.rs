@@ -178,6 +178,8 @@ const fn timed(what: &'static str, program: &'static str, filters: &'static [&'s
 
 const BENCHMARKS: &[Job] = &[
     Job::xtask("the limits on instructions and on the size of a program", &["check-costs"]),
+    // The job above has installed Valgrind.
+    Job::tests("the instructions of an audited hit", "it", &["audit::cost::"]),
     Job::xtask("the limits on code for each function", &["build-time", "--check"]),
     Job::script("clippy on the benchmarks", &[".ci/lint-benchmarks"]),
     Job::tests("the harness of the benchmarks", "hydracache-benches", &[]),

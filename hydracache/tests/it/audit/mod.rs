@@ -1,6 +1,7 @@
 //! The audit in tests.
 
 mod after_writes;
+mod cost;
 mod effects;
 mod errors;
 mod habits;
