@@ -115,6 +115,7 @@ impl<R> IsNoBoxedFuture for FutureProbe<R> {}
 #[derive(Debug)]
 pub struct BoxAgain<R>(PhantomData<fn() -> R>);
 
+#[expect(clippy::unused_self, reason = "generated code cannot name the type")]
 impl<R: BoxedFuture> BoxAgain<R> {
     /// `true`.
     pub fn wraps(&self) -> bool {
@@ -142,6 +143,7 @@ impl<R: BoxedFuture> BoxAgain<R> {
 #[derive(Debug)]
 pub struct LeaveAsIs;
 
+#[expect(clippy::unused_self, reason = "generated code cannot name the type")]
 impl LeaveAsIs {
     /// `false`.
     #[inline]

@@ -157,7 +157,6 @@ impl<F: Future, N: NamesOutput<Output = F::Output>, H: Hold<F::Output>> Future f
     }
 }
 
-#[expect(clippy::large_enum_variant, reason = "each write passes through the largest variant")]
 enum Progress {
     NotPolled(AfterFuture),
     Writing(Writing),
