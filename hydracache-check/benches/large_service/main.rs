@@ -1,8 +1,9 @@
 //! Measures the check on generated services with 50,000 and 500,000 lines.
 //!
 //! Users run it in a debug build, so measure that: `cargo test -p hydracache-check --bench large_service`.
-//! Arguments after `--` choose other numbers of lines.
+//! Arguments after `--` choose other numbers of lines, and a name such as `Diesel` only that style.
 
+mod many_reads;
 mod reads;
 
 use std::error::Error;
@@ -11,12 +12,21 @@ use std::fs;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-/// The name, the crate root and one module of a service in each style. Each copy of the module gets its own
-/// `NUMBER`.
-const STYLES: &[(&str, &str, &str)] = &[
-    ("sqlx", "", include_str!("sqlx.txt")),
-    ("Diesel", DIESEL_ROOT, include_str!("diesel.txt")),
-    ("SeaORM", SEA_ORM_ROOT, include_str!("sea_orm.txt")),
+struct Style {
+    name: &'static str,
+    root: &'static str,
+    /// Each copy of the module gets its own `NUMBER`.
+    module: &'static str,
+    /// The file with the cached functions.
+    reads: &'static str,
+}
+
+const STYLES: [Style; 5] = [
+    Style { name: "sqlx", root: "", module: include_str!("sqlx.txt"), reads: "reads.rs" },
+    Style { name: "Diesel", root: DIESEL_ROOT, module: include_str!("diesel.txt"), reads: "reads.rs" },
+    Style { name: "SeaORM", root: SEA_ORM_ROOT, module: include_str!("sea_orm.txt"), reads: "reads.rs" },
+    Style { name: "equal_names", root: "", module: include_str!("equal_names.txt"), reads: "reads.rs" },
+    Style { name: "many_reads", root: "", module: include_str!("equal_names.txt"), reads: "many_reads.rs" },
 ];
 
 const DIESEL_ROOT: &str = "diesel::table! { accounts { id -> BigInt, total -> BigInt } }";
@@ -31,11 +41,16 @@ fn main() -> Result<(), Box<dyn Error>> {
     if sizes.is_empty() {
         sizes = vec![50_000, 500_000];
     }
-    for (style, root, module) in STYLES {
+    let mut styles: Vec<_> =
+        STYLES.iter().filter(|style| std::env::args().any(|argument| argument == style.name)).collect();
+    if styles.is_empty() {
+        styles.extend(&STYLES);
+    }
+    for Style { name, root, module, reads } in styles {
         for lines in &sizes {
             let service = tempfile::tempdir()?;
             generate(service.path(), root, module, lines.div_ceil(module.lines().count()))?;
-            println!("{style}, {lines} lines: {}", measure(service.path())?);
+            println!("{name}, {lines} lines: {}", measure(service.path(), reads)?);
         }
     }
     Ok(())
@@ -54,8 +69,8 @@ fn generate(directory: &Path, root: &str, module: &str, copies: usize) -> Result
     Ok(())
 }
 
-fn measure(service: &Path) -> Result<String, String> {
-    let check = hydracache_check::queries().directory(service).directory("benches/large_service/reads.rs");
+fn measure(service: &Path, reads: &str) -> Result<String, String> {
+    let check = hydracache_check::queries().directory(service).directory(format!("benches/large_service/{reads}"));
     let start = Instant::now();
     let cpu_before = cpu_time();
     let summary = check.report()?;
