@@ -1,14 +1,16 @@
 //! Parses the Rust files, and gives each its module path.
 //!
 //! It follows `mod` from the root of each crate. A file that no `mod` declares is still read, because a macro
-//! may include it. Its directory then gives its path.
+//! may include it. Its directory then gives its path. If such a file does not parse and no macro names it, the
+//! compiler cannot have read it either. It is a template or a draft.
 
 use std::collections::{HashMap, HashSet};
 use std::path::{Path, PathBuf};
 
-use super::layout::canonical;
+use syn::visit::Visit;
+
 use super::syntax::visible_in;
-use super::{File, ItemPath, Layout, Unreadable, cfg, line_of, name_of, read_text};
+use super::{File, ItemPath, Layout, Unreadable, canonical, cfg, last_word, line_of, name_of, read_text};
 
 #[derive(Default)]
 pub(super) struct Parsed {
@@ -41,6 +43,8 @@ struct Reader<'a> {
     parsed: Parsed,
     /// The module of each file that was read, and of each directory.
     modules: HashMap<PathBuf, ItemPath>,
+    /// The files that a `mod` declares.
+    declared: HashSet<PathBuf>,
     /// Files and directories that only tests declare.
     tests: HashSet<PathBuf>,
     crates: HashSet<String>,
@@ -51,6 +55,7 @@ pub(super) fn parse(layout: &Layout) -> Parsed {
         layout,
         parsed: Parsed { unreadable: layout.unreadable.clone(), ..Parsed::default() },
         modules: HashMap::new(),
+        declared: HashSet::new(),
         tests: HashSet::new(),
         crates: HashSet::new(),
     };
@@ -60,10 +65,22 @@ pub(super) fn parse(layout: &Layout) -> Parsed {
         let name = stem(&file.path);
         (name != "lib", !reader.is_crate(&file.path), file.path.components().count(), name != "mod")
     });
+    let mut loose = Vec::new();
     for file in files {
         let is_test = file.path.ancestors().any(|path| reader.tests.contains(path));
         if !is_test && !reader.modules.contains_key(&file.path) {
             reader.read_undeclared(file);
+            if layout.is_no_crate(&file.path) {
+                let failure = reader.parsed.unreadable.pop_if(|unreadable| unreadable.file == file.shown);
+                loose.extend(failure.map(|failure| (file, failure)));
+            }
+        }
+    }
+    for (file, failure) in loose {
+        // A `mod` with a `#[path]` may have declared it since.
+        let is_declared = reader.declared.contains(&file.path);
+        if is_declared || is_named_by_macro(&file.path, &reader.parsed.syntax) {
+            reader.parsed.unreadable.push(failure);
         }
     }
     reader.parsed
@@ -152,6 +169,7 @@ impl Reader<'_> {
                 if custom.is_some() {
                     child.directory.pop();
                 }
+                self.declared.insert(file.path.clone());
                 self.read(file, child);
             }
         }
@@ -166,6 +184,28 @@ fn parse_file(file: &File) -> Result<syn::File, Unreadable> {
         line: line_of(error.span()).max(1),
         what: format!("this file does not parse: {error}"),
     })
+}
+
+/// Whether an `include!` has the file's name, or another macro has a `mod` with it.
+fn is_named_by_macro(file: &Path, program: &[syn::File]) -> bool {
+    struct Search {
+        name: String,
+        is_found: bool,
+    }
+
+    impl Visit<'_> for Search {
+        fn visit_macro(&mut self, call: &syn::Macro) {
+            let text = call.tokens.to_string();
+            let includes = last_word(&call.path) == "include" && text.contains(&format!("{}.rs", self.name));
+            self.is_found |= includes || text.contains(&format!("mod {}", self.name));
+        }
+    }
+
+    let mut search = Search { name: stem(&directory_of_modules(file)), is_found: false };
+    for syntax in program {
+        search.visit_file(syntax);
+    }
+    search.is_found
 }
 
 fn path_attribute(attributes: &[syn::Attribute]) -> Option<String> {

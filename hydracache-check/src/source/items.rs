@@ -9,7 +9,7 @@ use super::files::Place;
 use super::syntax::visible_in;
 use super::{
     Function, FunctionKind, ItemPath, Module, ModuleId, Source, cfg, last_word, line_of, macro_contents,
-    name_of, strings_in,
+    name_of, strings_in, words,
 };
 
 /// The `impl` block or the trait around a function.
@@ -17,7 +17,7 @@ use super::{
 struct Owner {
     name: Option<String>,
     self_type: Option<Type>,
-    of_trait: Option<String>,
+    trait_path: Vec<String>,
     generics: syn::Generics,
     attributes: Vec<Attribute>,
 }
@@ -125,14 +125,14 @@ impl Source {
         let owner = Owner {
             name: Some(name_of_type(&block.self_ty)),
             self_type: Some((*block.self_ty).clone()),
-            of_trait: block.trait_.as_ref().map(|(path, _)| last_word(path)),
+            trait_path: block.trait_.as_ref().map(|(path, _)| words(path)).unwrap_or_default(),
             generics: block.generics.clone(),
             attributes: block.attrs.clone(),
         };
         for item in mem::take(&mut block.items) {
             match item {
                 ImplItem::Fn(item) => {
-                    let visibility = owner.of_trait.is_none().then_some(item.vis);
+                    let visibility = owner.trait_path.is_empty().then_some(item.vis);
                     self.define(
                         module,
                         &owner,
@@ -150,8 +150,12 @@ impl Source {
 
     fn add_trait(&mut self, module: ModuleId, mut block: syn::ItemTrait) {
         let name = Some(name_of(&block.ident));
-        let owner =
-            Owner { of_trait: name.clone(), name, generics: block.generics.clone(), ..Owner::default() };
+        let owner = Owner {
+            trait_path: vec![name_of(&block.ident)],
+            name,
+            generics: block.generics.clone(),
+            ..Owner::default()
+        };
         for item in mem::take(&mut block.items) {
             match item {
                 TraitItem::Fn(syn::TraitItemFn { attrs, sig, default: Some(body), .. }) => {
@@ -212,7 +216,8 @@ impl Source {
             visible_in,
             owner: owner.name.clone(),
             self_type: owner.self_type.clone(),
-            of_trait: owner.of_trait.clone(),
+            of_trait: owner.trait_path.last().cloned(),
+            trait_path: owner.trait_path.clone(),
             outer_generics: owner.generics.clone(),
             attributes: cfg::possible_attributes(definition.attributes),
             signature: definition.signature,

@@ -4,10 +4,11 @@ use std::collections::{BTreeSet, HashSet};
 use std::path::{Path, PathBuf};
 use std::{env, fs, io};
 
-use cargo_metadata::{Metadata, MetadataCommand};
+use cargo_metadata::Package;
 use walkdir::{DirEntry, WalkDir};
 
-use super::{File, Unreadable};
+use super::packages::{self, Outsider};
+use super::{File, Unreadable, canonical};
 
 /// Next to a `Cargo.toml`, these are not part of the program.
 const NOT_THE_PROGRAM: [&str; 5] = ["tests", "examples", "benches", "target", "build.rs"];
@@ -43,10 +44,10 @@ pub(crate) fn read_text(path: &Path) -> io::Result<String> {
 }
 
 impl Layout {
-    /// The files of the workspace's members, and the SQL files between them.
+    /// The files of the workspace's members and path dependencies, and the SQL files between the members.
     pub(crate) fn of_workspace() -> Result<Self, String> {
         let package = package_directory();
-        let workspace = metadata(&package).map_err(|error| {
+        let workspace = packages::workspace_of(&package).map_err(|error| {
             format!(
                 "cannot find the workspace of {}: {}\n  fix: run the test with Cargo, or add `.directory(..)`",
                 package.display(),
@@ -55,7 +56,10 @@ impl Layout {
         })?;
         let root = canonical(workspace.workspace_root.as_ref());
         let mut layout = Self { root: root.clone(), ..Self::default() };
-        layout.add_crates(&workspace);
+        layout.add_crates(&workspace.packages);
+        for outsider in packages::outsiders(&workspace) {
+            layout.add_outsider(outsider);
+        }
         for member in layout.packages.clone() {
             layout.walk(&member, |directory| !is_package(directory));
         }
@@ -75,9 +79,9 @@ impl Layout {
         for package in packages {
             // Without Cargo's answer, a crate is named after its directory.
             if !layout.packages.contains(&package)
-                && let Ok(workspace) = metadata(&package)
+                && let Ok(workspace) = packages::workspace_of(&package)
             {
-                layout.add_crates(&workspace);
+                layout.add_crates(&workspace.packages);
             }
         }
         Ok(layout)
@@ -89,7 +93,7 @@ impl Layout {
         let before = self.len();
         self.rust_files.retain(|file| !file.path.starts_with(&path));
         self.sql_files.retain(|file| !file.path.starts_with(&path));
-        self.unreadable.retain(|entry| !self.root.join(&entry.file).starts_with(&path));
+        self.unreadable.retain(|entry| !canonical(&self.root.join(&entry.file)).starts_with(&path));
         let is_outside = !path.starts_with(&self.root);
         self.skipped.push(path);
         // A `#[path]` attribute may lead to a file outside.
@@ -111,13 +115,30 @@ impl Layout {
     }
 
     pub(super) fn file(&self, path: &Path) -> File {
-        let shown = path.strip_prefix(&self.root).unwrap_or(path);
+        let shown = relative(path, &self.root);
         File { path: canonical(path), shown: shown.to_string_lossy().replace('\\', "/") }
     }
 
-    fn add_crates(&mut self, workspace: &Metadata) {
-        for package in &workspace.packages {
-            self.packages.extend(package.manifest_path.parent().map(|path| canonical(path.as_ref())));
+    /// Whether Cargo has listed the crates of the file's package, and the file is not the root of one.
+    pub(super) fn is_no_crate(&self, file: &Path) -> bool {
+        let is_root = self.crates.iter().any(|(root, _)| root == file);
+        !is_root && file.ancestors().any(|directory| self.packages.contains(directory))
+    }
+
+    fn add_outsider(&mut self, Outsider { directory, package }: Outsider) {
+        match package {
+            Ok(package) => self.add_crates(&[package]),
+            Err(error) => self.unreadable.push(Unreadable {
+                file: self.file(&directory.join("Cargo.toml")).shown,
+                line: 1,
+                what: format!("Cargo cannot read this path dependency: {}", error.trim()),
+            }),
+        }
+    }
+
+    fn add_crates(&mut self, packages: &[Package]) {
+        for package in packages {
+            self.packages.insert(packages::directory_of(package));
             for target in &package.targets {
                 self.crates.push((canonical(target.src_path.as_ref()), target.name.replace('-', "_")));
             }
@@ -167,8 +188,14 @@ impl Unreadable {
     }
 }
 
-fn metadata(package: &Path) -> cargo_metadata::Result<Metadata> {
-    MetadataCommand::new().current_dir(package).no_deps().other_options(["--offline".to_owned()]).exec()
+/// A path outside `root` begins with `..`, so that a `skip_path` for it works in each checkout.
+fn relative(path: &Path, root: &Path) -> PathBuf {
+    for (steps, ancestor) in root.ancestors().enumerate() {
+        if let Ok(rest) = path.strip_prefix(ancestor) {
+            return Path::new(&"../".repeat(steps)).join(rest);
+        }
+    }
+    path.to_owned()
 }
 
 fn existing(directory: &Path) -> Result<PathBuf, String> {
@@ -186,10 +213,6 @@ fn common_directory(paths: &[PathBuf]) -> PathBuf {
     let mut common = paths.first().cloned().unwrap_or_default();
     while (common.is_file() || !paths.iter().all(|path| path.starts_with(&common))) && common.pop() {}
     common
-}
-
-pub(super) fn canonical(path: &Path) -> PathBuf {
-    path.canonicalize().unwrap_or_else(|_| path.to_owned())
 }
 
 fn is_ignored(entry: &DirEntry) -> bool {

@@ -3,6 +3,7 @@
 //! | file | job |
 //! |---|---|
 //! | `layout.rs` | finds the files and the crates |
+//! | `packages.rs` | asks Cargo for the packages |
 //! | `files.rs` | parses the files, and gives each its module path |
 //! | `cfg.rs` | removes test code |
 //! | `expand/` | expands the program's own `macro_rules!` |
@@ -16,10 +17,11 @@ mod files;
 mod items;
 mod layout;
 mod names;
+mod packages;
 mod syntax;
 
 use std::collections::HashMap;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 pub(crate) use layout::{Layout, package_directory, read_text};
 pub(crate) use syntax::{last_word, line_of, macro_contents, name_of, strings_in, words};
@@ -95,6 +97,8 @@ pub(crate) struct Function {
     pub(crate) owner: Option<String>,
     pub(crate) self_type: Option<syn::Type>,
     pub(crate) of_trait: Option<String>,
+    /// The path of that trait, as it is written.
+    pub(crate) trait_path: Vec<String>,
     pub(crate) outer_generics: syn::Generics,
     /// Its attributes, followed by those of its `impl` block.
     pub(crate) attributes: Vec<syn::Attribute>,
@@ -133,6 +137,11 @@ impl Source {
             }
         })
     }
+}
+
+/// A path that does not exist stays as it is, so that reading it gives the error.
+fn canonical(path: &Path) -> PathBuf {
+    path.canonicalize().unwrap_or_else(|_| path.to_owned())
 }
 
 impl Function {

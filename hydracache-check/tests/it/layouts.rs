@@ -146,3 +146,63 @@ fn a_passing_test_shows_its_summary() {
     let [_, summary] = run_in_child("a_passing_test_shows_its_summary", env!("CARGO_MANIFEST_DIR").as_ref());
     assert_contains(&summary, "compared the tables of 4 reads");
 }
+
+#[test]
+fn a_path_dependency_is_read_even_if_it_is_not_a_member() {
+    if std::env::var_os(IN_CHILD).is_some() {
+        let check = hydracache_check::queries();
+        println!("found {:?}", Vec::from_iter(check.clone().tables().into_keys()));
+        return check.run();
+    }
+    let app = manifest("app")
+        + r#"[workspace]
+        exclude = ["store", "fixtures", "unrelated"]
+        [dependencies]
+        store = { path = "store" }
+        derives = { path = "../derives" }
+        hydracache-db = { path = "../hydracache-db" }
+        [dev-dependencies]
+        fixtures = { path = "fixtures" }"#;
+    let project = Project::of(&[
+        ("app/Cargo.toml", &app),
+        ("app/src/main.rs", ""),
+        (
+            "app/store/Cargo.toml",
+            &(manifest("store") + "[dependencies]\nshared = { path = \"../../shared\" }"),
+        ),
+        ("app/store/src/lib.rs", &write("in_store")),
+        ("shared/Cargo.toml", &manifest("shared")),
+        ("shared/src/lib.rs", &format!("mod draft; {}", write("in_shared"))),
+        ("shared/src/draft.rs", "broken"),
+        ("derives/Cargo.toml", &(manifest("derives") + "[lib]\nproc-macro = true")),
+        ("derives/src/lib.rs", &write("in_derives")),
+        ("hydracache-db/Cargo.toml", &manifest("hydracache-db")),
+        ("hydracache-db/src/lib.rs", &write("in_hydracache")),
+        ("app/fixtures/Cargo.toml", &manifest("fixtures")),
+        ("app/fixtures/src/lib.rs", &write("in_fixtures")),
+        ("app/unrelated/Cargo.toml", &manifest("unrelated")),
+        ("app/unrelated/src/lib.rs", &write("in_unrelated")),
+    ]);
+    let [report, _] = run_in_child("a_path_dependency_is_read", &project.path().join("app"));
+    assert_contains(&report, r#"found ["in_shared", "in_store"]"#);
+    assert_contains(&report, r#".skip_path("../shared/src/draft.rs", "why")"#);
+}
+
+#[test]
+fn a_file_that_does_not_parse_fails_only_if_the_program_may_contain_it() {
+    let cases = [
+        ("", "passes"),
+        (r#"const TEXT: &str = include_str!("../templates/main.rs");"#, "passes"),
+        (r#"fn f() { include!("../templates/main.rs") }"#, "fails"),
+        (r#"#[path = "../templates/main.rs"] mod template;"#, "fails"),
+        (r#"cfg_if! { if #[cfg(unix)] { #[path = "../templates/main.rs"] mod main; } }"#, "fails"),
+    ];
+    assert_cases(&cases, |root| {
+        let project = Project::of(&[
+            ("Cargo.toml", &manifest("app")),
+            ("src/lib.rs", root),
+            ("templates/main.rs", "pub fn {{ name }}() {}"),
+        ]);
+        if failures(project.with_club()).is_empty() { "passes" } else { "fails" }.to_owned()
+    });
+}
