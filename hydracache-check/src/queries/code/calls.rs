@@ -46,18 +46,17 @@ impl Scope<'_> {
     }
 
     fn members_of(&self, parent: &[String], name: &str, arity: Option<usize>) -> Vec<FunctionId> {
-        let Some(parent_name) = parent.last() else { return Vec::new() };
+        let is_trait = matches!(self.index.types.get(parent), Some((_, Item::Trait(_))));
         let mut found = self.index.exact_members(parent, name).to_vec();
-        if found.is_empty() {
-            let members = self.index.members(parent_name, name).iter();
-            found.extend(members.filter(|&&id| self.is_member(self.index.function(id), parent)));
+        // A type has one method with a name, but a trait may have more implementations.
+        if found.is_empty() || is_trait {
+            let possible = self.index.possible_members(parent, name).into_iter();
+            found.extend(possible.filter(|&id| self.is_member(self.index.function(id), parent)));
         }
         if found.is_empty() {
             // A trait has all methods of its supertraits. A type has only the default methods of its traits.
-            let is_trait = matches!(self.index.types.get(parent), Some((_, Item::Trait(_))));
-            let inherited =
-                self.index.traits_of(parent_name).flat_map(|inherited| self.index.members(inherited, name));
-            found.extend(inherited.filter(|&&id| is_trait || self.index.function(id).self_type.is_none()));
+            let inherited = self.index.inherited_members(parent, name).into_iter();
+            found.extend(inherited.filter(|&id| is_trait || self.index.function(id).self_type.is_none()));
         }
         found.retain(|&id| arity.is_none() || self.index.function(id).arity() == arity);
         found
@@ -73,15 +72,12 @@ impl Scope<'_> {
             // A manifest may rename a crate.
             return parent.len() > 1 && !self.index.is_in_source(parent) && own[1..] == parent[1..];
         }
-        let is_of_trait = function.of_trait.as_ref() == parent.last();
         match self.index.types.get(parent) {
-            Some((_, Item::Trait(_))) => true,
+            None | Some((_, Item::Trait(_))) => true,
             Some(_) => {
                 let types = Scope::new(self.index, function).own_types();
                 types.iter().any(|path| path == parent) || !self.has_own_type(&types)
             }
-            // `From::from` does not mean each implementation of that foreign trait.
-            None => !is_of_trait || self.index.types.keys().any(|path| path.last() == parent.last()),
         }
     }
 

@@ -1,7 +1,9 @@
 //! Looks up the program's functions and types.
 
+use std::borrow::Borrow;
 use std::cell::RefCell;
 use std::collections::{BTreeSet, HashMap, HashSet};
+use std::hash::Hash;
 
 use syn::Item;
 
@@ -9,20 +11,30 @@ use crate::source::{
     Function, FunctionId, FunctionKind, ItemPath, ModuleId, Source, last_word, name_of, words,
 };
 
+/// Functions by their parent, and then by their own name.
+type Members<'a, Parent> = HashMap<Parent, HashMap<&'a str, Vec<FunctionId>>>;
+
 pub(super) struct Index<'a> {
     pub(super) source: &'a Source,
     /// Structs, enums, traits and aliases.
     pub(super) types: HashMap<ItemPath, (ModuleId, &'a Item)>,
     /// The constants whose text counts for the functions that use them.
     pub(super) inlined: RefCell<BTreeSet<FunctionId>>,
-    /// By the name of the module, type or trait, and then by their own name.
-    members: HashMap<&'a str, HashMap<&'a str, Vec<FunctionId>>>,
-    /// By the whole path of the module or type. Many modules may have a `Repository`.
-    exact_members: HashMap<ItemPath, HashMap<&'a str, Vec<FunctionId>>>,
+    /// By the whole path of the module, type or trait. Many modules may have a `Repository`, and a lookup
+    /// that visited them all would make the time grow with the square of the source.
+    exact_members: Members<'a, ItemPath>,
+    /// By the name of the type or trait, for the methods whose `impl` block names no declaration.
+    unplaced_members: Members<'a, &'a str>,
+    /// By the name of the module or type, for a path that names no declaration.
+    members: Members<'a, &'a str>,
+    /// The same by the name of the trait.
+    implementations: Members<'a, &'a str>,
     methods: HashMap<(String, usize), Vec<FunctionId>>,
     macros: HashMap<&'a str, Vec<FunctionId>>,
-    /// The traits that each type implements, and the supertraits of each trait.
-    traits: HashMap<String, BTreeSet<String>>,
+    /// The traits that each type implements, and the supertraits of each trait. See [`Self::declarations`].
+    traits: HashMap<ItemPath, BTreeSet<ItemPath>>,
+    /// The paths in `types`, by their last word.
+    types_by_name: HashMap<String, Vec<ItemPath>>,
     /// The cached functions, by the names of their handles.
     handles: HashMap<String, Vec<FunctionId>>,
     /// The names of all crates and modules.
@@ -37,18 +49,26 @@ impl<'a> Index<'a> {
             source,
             types: HashMap::new(),
             inlined: RefCell::default(),
+            unplaced_members: HashMap::new(),
             members: HashMap::new(),
+            implementations: HashMap::new(),
             exact_members: HashMap::new(),
             methods: HashMap::new(),
             macros: HashMap::new(),
             traits: HashMap::new(),
+            types_by_name: HashMap::new(),
             handles: HashMap::new(),
             names: source.functions.iter().map(|function| &*function.name).chain(source.aliases()).collect(),
             modules: source.modules.iter().flat_map(|module| &module.path).map(String::as_str).collect(),
         };
         for (id, module) in source.modules.iter().enumerate() {
             for item in &module.items {
-                index.add_item(id, item);
+                index.add_type(id, item);
+            }
+        }
+        for (id, module) in source.modules.iter().enumerate() {
+            for item in &module.items {
+                index.add_traits(id, item);
             }
         }
         for (id, function) in source.functions.iter().enumerate() {
@@ -62,13 +82,7 @@ impl<'a> Index<'a> {
         if function.kind == FunctionKind::Macro {
             return self.macros.entry(name).or_default().push(id);
         }
-        let parent = &function.path[function.path.len() - 2];
-        for parent in function.of_trait.iter().chain([parent]).collect::<BTreeSet<_>>() {
-            self.members.entry(parent).or_default().entry(name).or_default().push(id);
-        }
-        for parent in self.parents_of(function) {
-            self.exact_members.entry(parent).or_default().entry(name).or_default().push(id);
-        }
+        self.add_member(id, function);
         if let Some(arity) = function.arity_as_method() {
             self.methods.entry((name.to_owned(), arity)).or_default().push(id);
         }
@@ -82,43 +96,85 @@ impl<'a> Index<'a> {
         }
     }
 
-    /// The function's module or type. A default method has none, because its trait may have other
-    /// implementations.
-    fn parents_of(&self, function: &Function) -> Vec<ItemPath> {
+    fn add_member(&mut self, id: FunctionId, function: &'a Function) {
+        let name = &*function.name;
+        let parent = &function.path[..function.path.len() - 1];
+        let parent_name = &*parent[parent.len() - 1];
+        insert(&mut self.members, parent_name, name, id);
         match &function.self_type {
-            Some(syn::Type::Path(own)) => {
-                let mut types = self.source.resolve(function.module, &words(&own.path));
-                types.retain(|path| self.types.contains_key(path));
-                types
-            }
-            None if function.owner.is_none() => vec![function.path[..function.path.len() - 1].to_vec()],
-            _ => Vec::new(),
+            Some(syn::Type::Path(own)) => self.place(id, &words(&own.path), parent_name),
+            Some(_) => insert(&mut self.unplaced_members, parent_name, name, id),
+            None if function.owner.is_none() => insert(&mut self.exact_members, parent.to_vec(), name, id),
+            None => {}
+        }
+        if let Some(of_trait) = &function.of_trait {
+            insert(&mut self.implementations, &**of_trait, name, id);
+            self.place(id, &function.trait_path, of_trait);
         }
     }
 
-    fn add_item(&mut self, module: ModuleId, item: &'a Item) {
+    /// Makes the function a member of the type or trait that its block writes as `parent`.
+    fn place(&mut self, id: FunctionId, parent: &[String], parent_name: &'a str) {
+        let function = self.function(id);
+        let mut is_placed = false;
+        for path in self.source.resolve(function.module, parent) {
+            let Some((_, item)) = self.types.get(&path) else { continue };
+            // An alias alone may stand for any type.
+            is_placed |= !matches!(item, Item::Type(_));
+            insert(&mut self.exact_members, path, &function.name, id);
+        }
+        if !is_placed {
+            insert(&mut self.unplaced_members, parent_name, &function.name, id);
+        }
+    }
+
+    fn add_type(&mut self, module: ModuleId, item: &'a Item) {
         let name = match item {
-            Item::Struct(item) => &item.ident,
-            Item::Enum(item) => &item.ident,
-            Item::Type(item) => &item.ident,
+            Item::Struct(item) => name_of(&item.ident),
+            Item::Enum(item) => name_of(&item.ident),
+            Item::Type(item) => name_of(&item.ident),
+            Item::Trait(item) => name_of(&item.ident),
+            _ => return,
+        };
+        let path = [self.source.modules[module].path.clone(), vec![name.clone()]].concat();
+        self.types_by_name.entry(name).or_default().push(path.clone());
+        self.types.insert(path, (module, item));
+    }
+
+    fn add_traits(&mut self, module: ModuleId, item: &Item) {
+        match item {
             Item::Trait(item) => {
                 for bound in &item.supertraits {
                     if let syn::TypeParamBound::Trait(bound) = bound {
-                        self.traits.entry(name_of(&item.ident)).or_default().insert(last_word(&bound.path));
+                        self.add_trait(module, &[name_of(&item.ident)], &bound.path);
                     }
                 }
-                &item.ident
             }
             Item::Impl(block) => {
                 if let (Some((implemented, _)), syn::Type::Path(own)) = (&block.trait_, &*block.self_ty) {
-                    self.traits.entry(last_word(&own.path)).or_default().insert(last_word(implemented));
+                    self.add_trait(module, &words(&own.path), implemented);
                 }
-                return;
             }
-            _ => return,
-        };
-        self.types
-            .insert([self.source.modules[module].path.clone(), vec![name_of(name)]].concat(), (module, item));
+            _ => {}
+        }
+    }
+
+    fn add_trait(&mut self, module: ModuleId, owner: &[String], implemented: &syn::Path) {
+        let traits = self.declarations(module, &words(implemented));
+        for owner in self.declarations(module, owner) {
+            self.traits.entry(owner).or_default().extend(traits.iter().cloned());
+        }
+    }
+
+    /// The types and traits that a path means. If the source shows none, it gives only the path's last word,
+    /// which then stands for everything with that name.
+    fn declarations(&self, module: ModuleId, path: &[String]) -> Vec<ItemPath> {
+        let mut found = self.source.resolve(module, path);
+        found.retain(|path| self.types.contains_key(path));
+        if found.is_empty() {
+            found.extend(path.last().map(|name| vec![name.clone()]));
+        }
+        found
     }
 
     pub(super) fn function(&self, id: FunctionId) -> &'a Function {
@@ -131,14 +187,40 @@ impl<'a> Index<'a> {
         self.names.contains(name) || self.handles.contains_key(name)
     }
 
-    /// The functions with this name in each module or type that is called `parent`. For a trait, these are
-    /// all implementations.
-    pub(super) fn members(&self, parent: &str, name: &str) -> &[FunctionId] {
-        self.members.get(parent).and_then(|members| members.get(name)).map_or(&[], Vec::as_slice)
+    /// For a trait, these are its default method and all implementations.
+    pub(super) fn exact_members(&self, parent: &[String], name: &str) -> &[FunctionId] {
+        get(&self.exact_members, parent, name)
     }
 
-    pub(super) fn exact_members(&self, parent: &[String], name: &str) -> &[FunctionId] {
-        self.exact_members.get(parent).and_then(|members| members.get(name)).map_or(&[], Vec::as_slice)
+    /// The functions with this name that may belong to `parent`, although their path does not show it.
+    pub(super) fn possible_members(&self, parent: &[String], name: &str) -> Vec<FunctionId> {
+        let Some(parent_name) = parent.last().map(String::as_str) else { return Vec::new() };
+        if self.types.contains_key(parent) {
+            return get(&self.unplaced_members, parent_name, name).to_vec();
+        }
+        let mut found = get(&self.members, parent_name, name).to_vec();
+        // `From::from` does not mean each implementation of that foreign trait.
+        if self.types_by_name.contains_key(parent_name) {
+            found.extend(get(&self.implementations, parent_name, name));
+        }
+        found
+    }
+
+    /// The functions with this name in the traits of a type, or in the supertraits of a trait.
+    pub(super) fn inherited_members(&self, parent: &[String], name: &str) -> Vec<FunctionId> {
+        let Some(parent_name) = parent.last() else { return Vec::new() };
+        let mut owners = vec![std::slice::from_ref(parent_name)];
+        if self.types.contains_key(parent) {
+            owners.push(parent);
+        } else {
+            owners.extend(self.types_by_name.get(parent_name).into_iter().flatten().map(Vec::as_slice));
+        }
+        let mut found = Vec::new();
+        for inherited in owners.into_iter().filter_map(|owner| self.traits.get(owner)).flatten() {
+            found.extend(self.exact_members(inherited, name));
+            found.extend(self.possible_members(inherited, name));
+        }
+        found
     }
 
     pub(super) fn methods(&self, name: &str, arity: usize) -> &[FunctionId] {
@@ -153,12 +235,25 @@ impl<'a> Index<'a> {
         self.handles.get(name).map_or(&[], Vec::as_slice)
     }
 
-    pub(super) fn traits_of(&self, name: &str) -> impl Iterator<Item = &String> {
-        self.traits.get(name).into_iter().flatten()
-    }
-
     /// Whether the path begins in the source that the check reads.
     pub(super) fn is_in_source(&self, path: &[String]) -> bool {
         path.first().is_some_and(|first| self.modules.contains(&**first))
     }
+}
+
+fn insert<'a, Parent: Eq + Hash>(
+    members: &mut Members<'a, Parent>,
+    parent: Parent,
+    name: &'a str,
+    id: FunctionId,
+) {
+    members.entry(parent).or_default().entry(name).or_default().push(id);
+}
+
+fn get<'m, Parent, Key>(members: &'m Members<'_, Parent>, parent: &Key, name: &str) -> &'m [FunctionId]
+where
+    Parent: Borrow<Key> + Eq + Hash,
+    Key: Eq + Hash + ?Sized,
+{
+    members.get(parent).and_then(|members| members.get(name)).map_or(&[], Vec::as_slice)
 }
