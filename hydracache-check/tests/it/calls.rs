@@ -122,3 +122,38 @@ fn many_modules_may_import_from_the_root_that_exports_them() {
         );
     }
 }
+
+#[test]
+fn a_string_with_a_choice_is_read_once_for_each_branch() {
+    let cases = [
+        (
+            r#"let filter = if hot { "where y > 1" } else { "" }; query(&format!("select x from a {filter}"))"#,
+            "reads a, reads a.x, reads a.y",
+        ),
+        (
+            r#"query(&format!("select 1 from a order by {}", match by { 0 => "x", 1 => { "y" } _ => return }))"#,
+            "reads a, reads a.x, reads a.y",
+        ),
+        (
+            r#"let table = if old { "a" } else if new { "b" } else { "c" }; query(&format!("delete from {table}"))"#,
+            "deletes a, deletes b, deletes c",
+        ),
+        (
+            r#"let filter = if hot { "where y > 1" } else { other }; query(&format!("select x from a {filter}"))"#,
+            "reads a, reads a.*",
+        ),
+        (
+            r#"let mut set = if hot { "x = 1" } else { "y = 1" }; query(&format!("update a set {set}"))"#,
+            "updates a.*",
+        ),
+        (
+            r#"let set = if hot { "x" } else { "y" }; let mut sql = format!("update a set {set} = 1"); sql += more"#,
+            "updates a.*",
+        ),
+        (
+            r#"let c = if hot { "x" } else { "y" }; query(&format!("select {c}, {c}, {c}, {c}, {c}, {c}, {c} from a"))"#,
+            "reads a, reads a.*",
+        ),
+    ];
+    assert_cases(&cases, |body| Project::with_code(&format!("fn f() {{ {body}; }}")).facts());
+}

@@ -70,7 +70,9 @@ impl Body<'_> {
     fn add_string(&mut self, expr: &Expr) -> Option<usize> {
         let text = self.scope.text_of(expr)?;
         self.visit_holes(expr);
-        Some(self.strings.add(expr, text))
+        let at = self.strings.add(expr, text);
+        self.strings.set_variants(at, self.scope.variants_of(expr));
+        Some(at)
     }
 
     /// Visits the parts of an expression that are not in its text.
@@ -138,14 +140,19 @@ impl Body<'_> {
 
         let is_untracked = self.scope.hides_reads(&path).unwrap_or(self.is_untracked);
         let outside = mem::replace(&mut self.is_untracked, is_untracked);
+        let before = self.strings.len();
         call.args.iter().for_each(|argument| self.visit_expr(argument));
         self.is_untracked = outside;
+        if name == "sql_query" {
+            self.strings.note_sql_query(before);
+        }
     }
 
     fn visit_method_call(&mut self, call: &ExprMethodCall, usage: Usage) {
         self.visit_expr(&call.receiver);
         let name = name_of(&call.method);
         self.has_begun |= name == "begin";
+        self.strings.continue_sql_query(call, &self.scope);
         let handles = self.scope.handles_of(&call.receiver);
         match self.scope.callees_of(call, usage) {
             _ if !handles.is_empty() => self.add_handle_call(&handles, &name),
@@ -238,6 +245,7 @@ impl Body<'_> {
             builds = self.strings.built_by(value, &self.scope);
         }
         let text = self.scope.text_of(value);
+        let variants = self.scope.variants_of(value);
         let tags = self.scope.tags_of(value);
         self.scope.declare(pattern, &self.scope.types_of(value));
 
@@ -249,6 +257,7 @@ impl Body<'_> {
             variable.builds = builds;
         } else {
             variable.text = text;
+            variable.variants = variants;
             variable.tags = tags;
         }
         if begins_db_cache_transaction(value) {

@@ -7,6 +7,7 @@
 //! | `expressions.rs` | the type of an expression |
 //! | `calls.rs` | which functions a call means |
 //! | `text.rs` | the value of a string expression |
+//! | `choices.rs` | the values of a string that contains an `if` or a `match` |
 //! | `strings.rs` | collects a body's strings, and joins the pieces of a builder |
 //! | `manual.rs` | what a manual invalidation covers |
 //! | `transactions.rs` | who commits |
@@ -15,6 +16,7 @@
 
 mod body;
 mod calls;
+mod choices;
 mod expressions;
 mod index;
 mod manual;

@@ -1,8 +1,11 @@
 //! The variables of one function, and their declared types.
 
+use std::cell::RefCell;
+
 use syn::visit::{self, Visit};
 use syn::{Expr, FnArg, Item, Member, Pat, ReturnType, Type};
 
+use super::choices::Picks;
 use super::index::Index;
 use crate::queries::effects::Invalidation;
 use crate::source::{Function, ItemPath, ModuleId, name_of, words};
@@ -17,10 +20,18 @@ pub(super) struct Variable {
     pub(super) types: Types,
     /// Its value, if it is an immutable string.
     pub(super) text: Option<String>,
+    /// Its possible values, if it is an immutable string that contains a choice.
+    pub(super) variants: Vec<String>,
     /// Its value, if it is a tag or a list of tags.
     pub(super) tags: Option<Vec<Invalidation>>,
     /// The index of the string that a `push` on it continues.
     pub(super) builds: Option<usize>,
+}
+
+impl Variable {
+    pub(super) fn is_string(&self) -> bool {
+        self.text.is_some() || !self.variants.is_empty()
+    }
 }
 
 pub(super) struct Scope<'a> {
@@ -30,11 +41,13 @@ pub(super) struct Scope<'a> {
     pub(super) variables: Vec<Variable>,
     /// How many constants are being evaluated around this one.
     pub(super) depth: usize,
+    /// `Some` while the variants of a string are collected.
+    pub(super) picks: RefCell<Option<Picks>>,
 }
 
 impl<'a> Scope<'a> {
     pub(super) fn new(index: &'a Index<'a>, function: &'a Function) -> Self {
-        Self { index, function, variables: Vec::new(), depth: 0 }
+        Self { index, function, variables: Vec::new(), depth: 0, picks: RefCell::default() }
     }
 
     pub(super) fn declare_parameters(&mut self) {

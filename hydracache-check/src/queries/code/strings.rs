@@ -1,30 +1,74 @@
 //! Collects the strings of one body, and joins the pieces that it pushes to a builder.
 
-use syn::Expr;
+use std::collections::{BTreeSet, HashMap};
+
+use syn::{Expr, ExprMethodCall};
 
 use super::scope::Scope;
 use super::text::{constructed_type, is_sql_file, without_conversions};
 use crate::queries::effects::{Doubt, Statement};
 use crate::queries::sql::{self, Text};
 use crate::schema::Schema;
-use crate::source::line_of;
+use crate::source::{last_word, line_of, name_of};
 use crate::tokens::HOLE;
 
 #[derive(Default)]
-pub(super) struct Strings(Vec<Text>);
+pub(super) struct Strings {
+    texts: Vec<Text>,
+    /// The possible values of each text that contains a choice.
+    variants: HashMap<usize, Vec<String>>,
+    /// The texts that Diesel's `sql_query` may have taken.
+    sql_queries: BTreeSet<usize>,
+}
 
 impl Strings {
     /// Adds the text of an expression, and returns its index.
     pub(super) fn add(&mut self, expr: &Expr, value: String) -> usize {
         let appended = is_builder(expr).then(String::new);
-        self.0.push(Text { line: first_line(expr), value, appended });
-        self.0.len() - 1
+        self.texts.push(Text { line: first_line(expr), value, appended });
+        self.texts.len() - 1
+    }
+
+    pub(super) fn len(&self) -> usize {
+        self.texts.len()
+    }
+
+    pub(super) fn set_variants(&mut self, at: usize, variants: Vec<String>) {
+        if !variants.is_empty() {
+            self.variants.insert(at, variants);
+        }
+    }
+
+    /// `first` is the index that a string in the argument has got. If there is none, the argument is a
+    /// variable, which may hold any earlier string.
+    pub(super) fn note_sql_query(&mut self, first: usize) {
+        let start = if first < self.texts.len() { first } else { 0 };
+        self.sql_queries.extend(start..self.texts.len());
+    }
+
+    /// Diesel's `.sql(..)` appends to a `sql_query`, and `into_boxed` lets other functions do so. The query
+    /// moves from one variable to the next, so the piece counts for each query of the function.
+    pub(super) fn continue_sql_query(&mut self, call: &ExprMethodCall, scope: &Scope) {
+        if self.sql_queries.is_empty() {
+            return;
+        }
+        let start = function_called_by(root_of(&call.receiver));
+        let piece = match (&*name_of(&call.method), call.args.first(), start.as_deref()) {
+            // That continues an expression of the query builder.
+            (_, _, Some("sql")) => return,
+            ("sql", Some(piece), _) => scope.text_of(piece),
+            ("into_boxed", None, Some("sql_query")) => None,
+            _ => return,
+        };
+        for &at in &self.sql_queries {
+            push(&mut self.texts[at], piece.as_deref());
+        }
     }
 
     /// The index of the string that a method call on `receiver` would continue.
     pub(super) fn built_by(&self, receiver: &Expr, scope: &Scope) -> Option<usize> {
         let root = root_of(receiver);
-        if is_builder(root) { self.0.len().checked_sub(1) } else { scope.variable(root)?.builds }
+        if is_builder(root) { self.texts.len().checked_sub(1) } else { scope.variable(root)?.builds }
     }
 
     /// Adds `piece`, whose text is `value`, to the string or builder in `receiver`.
@@ -32,13 +76,11 @@ impl Strings {
         match (self.built_by(receiver, scope), value) {
             // A second write is an element of a list of statements.
             (Some(at), value) if !value.as_deref().is_some_and(begins_write) => {
-                let appended = self.0[at].appended.get_or_insert_default();
-                appended.push(' ');
-                appended.push_str(value.as_deref().unwrap_or(HOLE));
+                push(&mut self.texts[at], value.as_deref());
             }
             (_, Some(value)) => {
                 let at = self.add(piece, value);
-                self.0[at].appended = Some(String::new());
+                self.texts[at].appended = Some(String::new());
                 if let Some(variable) = scope.position(root_of(receiver)) {
                     scope.variables[variable].builds = Some(at);
                 }
@@ -49,7 +91,7 @@ impl Strings {
 
     pub(super) fn into_statements(self, scope: &Scope, schema: &Schema) -> Vec<Statement> {
         let mut statements = Vec::new();
-        for mut text in self.0 {
+        for (at, mut text) in self.texts.into_iter().enumerate() {
             if is_sql_file(&text.value) {
                 let Some(content) = scope.sql_file(&text.value) else {
                     let doubts = vec![Doubt::Listed { what: format!("`{}` was not found", text.value) }];
@@ -62,10 +104,28 @@ impl Strings {
             if let Some(appended) = &mut text.appended {
                 appended.push_str(HOLE);
             }
-            statements.extend(sql::read(&text, schema));
+            let Some(variants) = self.variants.get(&at) else {
+                statements.extend(sql::read(&text, schema));
+                continue;
+            };
+            for variant in variants {
+                statements.extend(sql::read(&Text { value: variant.clone(), ..text.clone() }, schema));
+            }
         }
         statements
     }
+}
+
+fn push(text: &mut Text, piece: Option<&str>) {
+    let appended = text.appended.get_or_insert_default();
+    appended.push(' ');
+    appended.push_str(piece.unwrap_or(HOLE));
+}
+
+fn function_called_by(expr: &Expr) -> Option<String> {
+    let Expr::Call(call) = expr else { return None };
+    let Expr::Path(callee) = &*call.func else { return None };
+    Some(last_word(&callee.path))
 }
 
 pub(super) fn is_builder(expr: &Expr) -> bool {

@@ -23,6 +23,7 @@ impl Scope<'_> {
                 Some(self.text_of(&sum.left)? + &self.text_or_hole(&sum.right))
             }
             Expr::MethodCall(call) => self.joined(call),
+            choice @ (Expr::If(_) | Expr::Match(_)) => self.text_of_choice(choice),
             Expr::Macro(call) => match &*last_word(&call.mac.path) {
                 "format" | "format_args" | "formatdoc" | "formatcp" => self.formatted(&arguments(&call.mac)),
                 "concat" | "concatcp" | "indoc" => {
@@ -59,7 +60,7 @@ impl Scope<'_> {
         if let [name] = path
             && let Some(variable) = self.variables.iter().rfind(|variable| variable.name == *name)
         {
-            return variable.text.clone();
+            return self.pick(&variable.variants).or(variable.text.as_ref()).cloned();
         }
         let [id] = self.functions_at(path, None)[..] else { return None };
         let constant = self.index.function(id);

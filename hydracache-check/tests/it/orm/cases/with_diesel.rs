@@ -236,3 +236,19 @@ mod handlers {
         change(all).set(heading.eq("")).execute(c)
     }
 }
+
+// => U:authors
+fn appended(c: &mut Db) -> QueryResult<usize> { sql_query("update authors set visits = 0").sql(", name = ''").execute(c) }
+
+// => R:authors R:books
+fn appended_in_a_branch(c: &mut Db, has_books: bool) -> QueryResult<Rows> {
+    let mut query = diesel::sql_query("select name from authors").into_boxed();
+    if has_books { query = query.sql(" where id in (select author_id from books)"); }
+    query.load(c)
+}
+
+// => U:authors
+fn left_to_append() -> BoxedSqlQuery { sql_query("update authors set visits = 0").into_boxed() }
+
+// => U:authors(visits)
+fn only_bound(c: &mut Db) -> QueryResult<usize> { sql_query("update authors set visits = $1").bind(0).execute(c) }

@@ -1,0 +1,130 @@
+//! The values of a string that contains a choice, such as `if hot { "where heat > 900" } else { "" }`.
+//!
+//! A hole in its place would make all columns count, although each variant is in the source.
+
+use syn::visit::Visit;
+use syn::{Block, Expr, Stmt};
+
+use super::scope::Scope;
+use crate::source::{last_word, name_of};
+use crate::tokens::HOLE;
+
+/// Each variant is parsed, and each choice multiplies their number.
+const MAX_VARIANTS: usize = 64;
+
+/// The branch that one evaluation takes at each choice. It counts through all combinations.
+#[derive(Default)]
+pub(super) struct Picks {
+    choices: Vec<Pick>,
+    next: usize,
+}
+
+struct Pick {
+    taken: usize,
+    branches: usize,
+}
+
+impl Picks {
+    fn take(&mut self, branches: usize) -> usize {
+        if self.next == self.choices.len() {
+            self.choices.push(Pick { taken: 0, branches });
+        }
+        self.next += 1;
+        self.choices[self.next - 1].taken
+    }
+
+    /// Returns `false` after the last combination.
+    fn advance(&mut self) -> bool {
+        self.next = 0;
+        while let Some(last) = self.choices.last_mut() {
+            last.taken += 1;
+            if last.taken < last.branches {
+                return true;
+            }
+            self.choices.pop();
+        }
+        false
+    }
+}
+
+impl Scope<'_> {
+    /// Each text that the expression may have. Empty if it has no choice, too many, or a branch that is not a
+    /// string.
+    pub(super) fn variants_of(&self, expr: &Expr) -> Vec<String> {
+        if self.text_of(expr).is_some_and(|text| !text.contains(HOLE)) {
+            return Vec::new();
+        }
+        self.picks.replace(Some(Picks::default()));
+        let variants = self.all_variants(expr);
+        self.picks.replace(None);
+        variants.filter(|variants| variants.len() > 1).unwrap_or_default()
+    }
+
+    fn all_variants(&self, expr: &Expr) -> Option<Vec<String>> {
+        let mut variants = Vec::new();
+        while variants.len() < MAX_VARIANTS {
+            variants.push(self.text_of(expr)?);
+            if !self.picks.borrow_mut().as_mut()?.advance() {
+                return Some(variants);
+            }
+        }
+        None
+    }
+
+    /// `None` outside [`Self::variants_of`], where a choice is a hole.
+    pub(super) fn pick<'b, T>(&self, branches: &'b [T]) -> Option<&'b T> {
+        if branches.is_empty() {
+            return None;
+        }
+        branches.get(self.picks.borrow_mut().as_mut()?.take(branches.len()))
+    }
+
+    pub(super) fn text_of_choice(&self, choice: &Expr) -> Option<String> {
+        self.picks.borrow().as_ref()?;
+        let mut declared = Declared::default();
+        declared.visit_expr(choice);
+        // After `Some(order) =>`, that name no longer means the string that the scope has for it.
+        if self.variables.iter().any(|variable| variable.is_string() && declared.0.contains(&variable.name)) {
+            return None;
+        }
+        let mut branches = Vec::new();
+        add_branches(choice, &mut branches)?;
+        self.text_of(self.pick(&branches)?)
+    }
+}
+
+#[derive(Default)]
+struct Declared(Vec<String>);
+
+impl Visit<'_> for Declared {
+    fn visit_pat_ident(&mut self, variable: &syn::PatIdent) {
+        self.0.push(name_of(&variable.ident));
+    }
+}
+
+/// Returns `None` if a branch is more than one expression.
+fn add_branches<'a>(expr: &'a Expr, branches: &mut Vec<&'a Expr>) -> Option<()> {
+    match expr {
+        Expr::If(choice) => {
+            add_branches(only_expression(&choice.then_branch)?, branches)?;
+            add_branches(&choice.else_branch.as_ref()?.1, branches)?;
+        }
+        Expr::Match(choice) => {
+            for arm in &choice.arms {
+                add_branches(&arm.body, branches)?;
+            }
+        }
+        Expr::Block(inner) => add_branches(only_expression(&inner.block)?, branches)?,
+        Expr::Return(_) | Expr::Break(_) | Expr::Continue(_) => {}
+        Expr::Macro(call) if matches!(&*last_word(&call.mac.path), "bail" | "panic" | "unreachable") => {}
+        _ => branches.push(expr),
+    }
+    Some(())
+}
+
+fn only_expression(block: &Block) -> Option<&Expr> {
+    match &block.stmts[..] {
+        [Stmt::Expr(expr, _)] => Some(expr),
+        _ => None,
+    }
+}
