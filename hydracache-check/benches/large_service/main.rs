@@ -70,7 +70,8 @@ fn generate(directory: &Path, root: &str, module: &str, copies: usize) -> Result
 }
 
 fn measure(service: &Path, reads: &str) -> Result<String, String> {
-    let check = hydracache_check::queries().directory(service).directory(format!("benches/large_service/{reads}"));
+    let check =
+        hydracache_check::queries().directory(service).directory(format!("benches/large_service/{reads}"));
     let start = Instant::now();
     let cpu_before = cpu_time();
     let summary = check.report()?;

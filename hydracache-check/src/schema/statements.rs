@@ -11,6 +11,13 @@ const OTHER_STATEMENTS: &str = "( \\ analyze attach begin call cluster comment c
 const OBJECTS: [&str; 6] = ["table", "view", "trigger", "rule", "function", "procedure"];
 
 impl Schema {
+    /// Applies the statements that it understands.
+    pub(crate) fn apply_sql(&mut self, sql: &str) {
+        for statement in tokens::statements(sql).iter().filter(|statement| statement.is_balanced()) {
+            self.apply(&statement.words(), &sql[statement.range.clone()]);
+        }
+    }
+
     /// Returns `None` if the statement is not understood.
     pub(super) fn apply(&mut self, words: &[&str], text: &str) -> Option<()> {
         match words {

@@ -29,10 +29,17 @@ pub(super) fn read(source: &Source, schema: &mut Schema, effects: &mut [Effects]
     if catalog.has_sea {
         orms.push(&sea::SeaOrm);
     }
-    if orms.is_empty() {
+    let has_migrations = sea::has_migrations(source);
+    if orms.is_empty() && !has_migrations {
         return;
     }
     catalog.index_functions();
+    if has_migrations {
+        sea::declare_migrations(&catalog, schema);
+    }
+    if orms.is_empty() {
+        return;
+    }
     sea::declare_relations(&mut catalog, schema);
     sea::declare_hooks(&mut catalog, schema);
     catalog.complete(schema);

@@ -1,7 +1,7 @@
 //! What the check knows about an expression.
 
 use crate::schema::Action;
-use crate::source::ItemPath;
+use crate::source::{ItemPath, ModuleId};
 
 /// An index into the catalog's tables.
 pub(crate) type TableId = usize;
@@ -25,8 +25,8 @@ pub(crate) enum Value {
     /// A closure, with its result.
     Closure(Box<Value>),
     Tuple(Vec<Value>),
-    /// An instance of one of the program's types or traits.
-    Own(ItemPath),
+    /// An instance of one of the program's types or traits, with its type arguments if they are known.
+    Own(ItemPath, Vec<Value>),
     /// An instance of another crate's type.
     Foreign(String),
 
@@ -110,10 +110,17 @@ pub(crate) struct Relation {
     /// Empty if only the other table declares the columns, as for `has_many`.
     pub(crate) from_columns: Vec<String>,
     pub(crate) to_columns: Vec<String>,
-    /// Whether the join has a custom condition, which may use any column.
-    pub(crate) has_condition: bool,
+    pub(crate) conditions: Vec<JoinCondition>,
     pub(crate) on_delete: Action,
     pub(crate) on_update: Action,
+}
+
+/// The code of an `on_condition`. It is read for each query that follows the relation, because that query
+/// depends on its subqueries.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct JoinCondition {
+    pub(crate) module: ModuleId,
+    pub(crate) code: Vec<syn::Stmt>,
 }
 
 impl Relation {
@@ -125,13 +132,17 @@ impl Relation {
         Self {
             from_columns: self.to_columns.clone(),
             to_columns: self.from_columns.clone(),
-            has_condition: self.has_condition,
+            conditions: self.conditions.clone(),
             ..Self::between(self.to, self.from)
         }
     }
 }
 
 impl Value {
+    pub(crate) fn own(path: &[String]) -> Self {
+        Self::Own(path.to_vec(), Vec::new())
+    }
+
     pub(crate) fn model(table: TableId) -> Self {
         Self::Model { table, is_nested: false }
     }
@@ -177,9 +188,19 @@ impl Value {
         }
     }
 
+    /// What is known about a value that may be either one.
+    pub(crate) fn shared_with(&self, other: &Self) -> Self {
+        match (self, other) {
+            _ if self == other => self.clone(),
+            (Self::Own(left, _), Self::Own(right, _)) if left == right => Self::own(left),
+            _ => Self::Unknown,
+        }
+    }
+
     pub(crate) fn has_type_of(&self, other: &Self) -> bool {
         match (self, other) {
             (Self::Active(left), Self::Active(right)) => left.table == right.table,
+            (Self::Own(left, _), Self::Own(right, _)) => left == right,
             _ => !self.is_unknown() && self == other,
         }
     }

@@ -138,3 +138,51 @@ fn an_extension_trait_adds_its_columns_to_a_query() {
         + "impl Scopes for Select<Topic> { fn popular(self) -> Self { self.filter(topic::Column::Views.gt(9)) } }";
     assert_eq!(pairs(only_new_writes(&store(&code))), "reset_views>listing");
 }
+
+#[test]
+fn a_conversion_adds_its_columns_to_a_query() {
+    let popular = "topic::Column::Views.gt(9).into()";
+    let into =
+        format!("impl IntoCondition for Popular {{ fn into_condition(self) -> Condition {{ {popular} }} }}");
+    let from = format!("impl From<Popular> for Condition {{ fn from(_: Popular) -> Self {{ {popular} }} }}");
+    for (declaration, value, conversion) in [
+        ("struct Popular(i64);", "Popular(9)", &into),
+        ("struct Popular { views: i64 }", "Popular { views: 9 }", &from),
+        ("enum Popular { Today }", "Popular::Today", &into),
+        ("struct Popular; fn popular() -> Popular { todo!() }", "popular()", &from),
+    ] {
+        let reads = SEA_ORM.replace("Topic::find()", &format!("Topic::find().filter({value})"));
+        let code = format!("{reads} {declaration} {conversion}");
+        assert_eq!(pairs(only_new_writes(&store(&code))), "reset_views>listing", "{value}");
+    }
+}
+
+#[test]
+fn the_condition_of_a_relation_adds_its_subquery() {
+    let banned = "Query::select().column(crate::ban::Column::Id).from(crate::ban::Entity).to_owned()";
+    let condition = format!("crate::board::Column::Id.not_in_subquery({banned})");
+    let in_link = format!(
+        "struct Allowed; impl Linked for Allowed {{ fn link(&self) -> Vec<RelationDef> {{
+            let allowed = {condition};
+            vec![topic::Relation::Board.def().on_condition(move |_, _| allowed.clone().into_condition())]
+        }} }}"
+    );
+    let in_attribute =
+        SEA_ORM.replace("belongs_to,", &format!(r#"belongs_to, on_condition = "{condition}","#));
+    for reads in [SEA_ORM.replace("inner_join(Board)", "left_join_linked(Allowed)"), in_attribute] {
+        let code = format!(
+            r#"{reads} {in_link}
+            mod ban {{ #[derive(DeriveEntityModel)] #[sea_orm(table_name = "bans")] pub struct Model {{ id: i64 }} }}
+            async fn add_ban() {{ ban::Entity::insert(new_ban()).exec(db()).await }}"#
+        );
+        assert_eq!(pairs(only_new_writes(&store(&code))), "add_ban>headline");
+    }
+}
+
+#[test]
+fn a_script_from_outside_the_source_fails_but_may_be_a_migration() {
+    let store = store(&format!("{DIESEL} fn migrate(sql: &str) {{ db().batch_execute(sql); }}"));
+    let report = failures(only_new_writes(&store));
+    assert_contains(&report, "its SQL is not in the source, which is safe to allow for migrations");
+    assert_eq!(failures(only_new_writes(&store).allow_write("migrate", "it runs the migrations")), "");
+}

@@ -4,11 +4,14 @@
 
 use std::collections::HashMap;
 
-use syn::{ReturnType, Type};
+use syn::{FnArg, ReturnType, Type};
 
 use super::{Catalog, Scope};
 use crate::queries::orm::value::{TableId, Value};
 use crate::source::{Function, FunctionId, ItemPath};
+
+/// sea-query's types for a condition or an expression.
+const EXPRESSIONS: [&str; 5] = ["Cond", "Condition", "ConditionExpression", "Expr", "SimpleExpr"];
 
 pub(crate) struct Callee<'a> {
     pub(crate) id: FunctionId,
@@ -43,7 +46,7 @@ enum Key {
 impl Key {
     fn of_owner(owner: &Value) -> Option<Self> {
         match owner {
-            Value::Own(path) => Some(Self::Path(path.clone())),
+            Value::Own(path, _) => Some(Self::Path(path.clone())),
             Value::Foreign(name) => Some(Self::Foreign(name.clone())),
             Value::Built(table) => table.map(Self::Table),
             other => other.entity().map(Self::Table),
@@ -61,9 +64,7 @@ impl<'a> Namesakes<'a> {
             if signature.asyncness.is_some() {
                 let shared =
                     self.async_results.entry(signature.inputs.len()).or_insert(callee.result.clone());
-                if *shared != callee.result {
-                    *shared = Value::Unknown;
-                }
+                *shared = shared.shared_with(&callee.result);
             }
         }
         if matches!(callee.owner, Some(Value::Built(_))) {
@@ -88,7 +89,7 @@ impl<'a> Namesakes<'a> {
     pub(crate) fn of(&self, owner: &Value) -> Vec<&Callee<'a>> {
         let mut found: Vec<_> = Key::of_owner(owner).into_iter().flat_map(|key| self.get(key)).collect();
         found.retain(|callee| callee.owner.as_ref().is_some_and(|own| own.has_type_of(owner)));
-        if let Value::Own(path) = owner
+        if let Value::Own(path, _) = owner
             && let Some(name) = path.last()
         {
             found.extend(self.get(Key::Trait(name.clone())));
@@ -107,8 +108,29 @@ impl<'a> Catalog<'a> {
         for (id, function) in self.source.functions.iter().enumerate() {
             let callee =
                 Callee { id, function, owner: self.owner_of(function), result: self.result_of(function) };
+            if let Some(Value::Own(path, _)) = self.converted_by(&callee) {
+                self.conversions.entry(path).or_default().push(id);
+            }
             self.functions.entry(&function.name).or_default().add(callee);
         }
+    }
+
+    /// The type that a trait's method, such as `from` or `into_condition`, turns into an SQL expression.
+    fn converted_by(&self, Callee { function, owner, result, .. }: &Callee<'_>) -> Option<Value> {
+        let gives_expression = matches!(result, Value::Foreign(name) if EXPRESSIONS.contains(&name.as_str()));
+        let is_conversion = match function.of_trait.as_deref()? {
+            "AsExpression" => true,
+            name => gives_expression && (name == "From" || name.starts_with("Into")),
+        };
+        match function.signature.as_ref()?.inputs.first()? {
+            _ if !is_conversion => None,
+            FnArg::Receiver(_) => owner.clone(),
+            FnArg::Typed(input) => Some(self.value_of_type(Scope::of_function(function), &input.ty)),
+        }
+    }
+
+    pub(crate) fn conversions_of(&self, of_type: &[String]) -> &[FunctionId] {
+        self.conversions.get(of_type).map_or(&[], Vec::as_slice)
     }
 
     pub(crate) fn functions_named(&self, name: &str) -> Option<&Namesakes<'a>> {

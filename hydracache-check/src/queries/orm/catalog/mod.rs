@@ -2,6 +2,7 @@
 
 pub(crate) mod attributes;
 mod functions;
+mod generics;
 mod macros;
 mod types;
 
@@ -25,6 +26,8 @@ pub(crate) struct Catalog<'a> {
     pub(crate) links: HashMap<ItemPath, Vec<Relation>>,
     /// By the last word of their path.
     table_index: HashMap<String, Vec<TableId>>,
+    /// The functions that turn each of the program's types into an SQL expression.
+    conversions: HashMap<ItemPath, Vec<FunctionId>>,
     statement_macros: Names,
     /// Structs, enums and traits.
     types: HashMap<ItemPath, (ModuleId, &'a syn::Item)>,
@@ -83,6 +86,7 @@ impl<'a> Catalog<'a> {
             aliases: HashMap::new(),
             links: HashMap::new(),
             table_index: HashMap::new(),
+            conversions: HashMap::new(),
             statement_macros: macros::statement_macros(source),
             types,
             functions: HashMap::new(),

@@ -1,7 +1,8 @@
 //! The value that a declared type stands for.
 
-use syn::{GenericArgument, PathArguments, Type, TypeParamBound, WherePredicate};
+use syn::{Type, TypeParamBound, WherePredicate};
 
+use super::generics::type_arguments;
 use super::{Catalog, Library};
 use crate::queries::effects::ALL;
 use crate::queries::orm::value::{ActiveModel, Column, Origin, Value};
@@ -13,15 +14,17 @@ pub(crate) struct Scope<'a> {
     pub(crate) module: ModuleId,
     self_type: Option<&'a Type>,
     generics: [Option<&'a syn::Generics>; 2],
+    /// The type parameters whose arguments are known.
+    arguments: &'a [(String, &'a Value)],
 }
 
 impl<'a> Scope<'a> {
     pub(crate) fn of_module(module: ModuleId) -> Self {
-        Self { module, self_type: None, generics: [None, None] }
+        Self { module, self_type: None, generics: [None, None], arguments: &[] }
     }
 
     pub(crate) fn of_struct(module: ModuleId, item: &'a syn::ItemStruct) -> Self {
-        Self { module, self_type: None, generics: [Some(&item.generics), None] }
+        Self { module, self_type: None, generics: [Some(&item.generics), None], arguments: &[] }
     }
 
     pub(crate) fn of_function(function: &'a Function) -> Self {
@@ -30,7 +33,12 @@ impl<'a> Scope<'a> {
             module: function.module,
             self_type: function.self_type.as_ref(),
             generics: [own, Some(&function.outer_generics)],
+            arguments: &[],
         }
+    }
+
+    pub(super) fn with_arguments(self, arguments: &'a [(String, &'a Value)]) -> Self {
+        Self { arguments, ..self }
     }
 
     /// The bounds of `name`, if it is a type parameter.
@@ -92,6 +100,11 @@ impl Catalog<'_> {
         if let [name] = path
             && let Some(bounds) = scope.bounds_of(name)
         {
+            let given =
+                scope.arguments.iter().find(|(parameter, value)| parameter == name && !value.is_unknown());
+            if let Some((_, value)) = given {
+                return (*value).clone();
+            }
             // Without the generics, because a bound may mention its own parameter.
             return self.value_of_bounds(Scope::of_module(scope.module), bounds);
         }
@@ -124,16 +137,21 @@ impl Catalog<'_> {
         if name == "table" || name == "BoxedQuery" {
             return self.diesel_table_at(module).map(|table| Value::Built(Some(table)));
         }
-        self.types.contains_key(path).then(|| Value::Own(path.to_vec()))
+        self.types.contains_key(path).then(|| Value::own(path))
     }
 
     fn value_of_path(&self, scope: Scope<'_>, path: &syn::Path) -> Value {
         let outer = self.value_of_name(scope, &words(path));
+        if let Value::Own(own, _) = outer {
+            let arguments =
+                type_arguments(path).into_iter().map(|argument| self.value_of_type(scope, argument));
+            return Value::Own(own, arguments.collect());
+        }
         let Value::Foreign(name) = &outer else { return outer };
         if is_connection_type(name) || name.ends_with("Map") {
             return outer;
         }
-        match first_argument(path).map(|content| self.value_of_type(scope, content)) {
+        match type_arguments(path).first().map(|content| self.value_of_type(scope, content)) {
             Some(built @ Value::Built(_)) => built,
             content if is_statement_type(name) => Value::Built(content.and_then(|content| content.entity())),
             Some(content) => content,
@@ -159,15 +177,6 @@ impl Catalog<'_> {
         }
         Value::Unknown
     }
-}
-
-fn first_argument(path: &syn::Path) -> Option<&Type> {
-    let PathArguments::AngleBracketed(list) = &path.segments.last()?.arguments else { return None };
-    list.args.iter().find_map(|argument| match argument {
-        GenericArgument::Type(content) => Some(content),
-        GenericArgument::AssocType(content) => Some(&content.ty),
-        _ => None,
-    })
 }
 
 pub(crate) fn is_connection_type(name: &str) -> bool {

@@ -51,7 +51,7 @@ pub(super) fn call(flow: &mut Flow<'_>, call: &Call<'_>) -> Option<Value> {
         (Some(row), "table", []) => read_all(flow, row_table(flow.catalog, row)?),
         (Some(row), "belonging_to", [parent]) => children(flow, row, parent)?,
         (Some(row), "as_select" | "construct_selection", []) => selection(flow, row),
-        (Some(Value::Own(row)), "as_returning", []) => Value::Selection(row.clone()),
+        (Some(Value::Own(row, _)), "as_returning", []) => Value::Selection(row.clone()),
         (Some(row), "query", []) => {
             let base = structs::base_query(flow, row)?;
             let selection = selection(flow, row);
@@ -136,7 +136,7 @@ fn select(flow: &mut Flow<'_>, id: QueryId, selection: &Value) -> Value {
 
 fn row_of(selection: &Value) -> Value {
     match selection {
-        Value::Selection(path) => Value::Own(path.clone()),
+        Value::Selection(path) => Value::own(path),
         Value::Tuple(parts) => Value::Tuple(parts.iter().map(row_of).collect()),
         _ => Value::Unknown,
     }

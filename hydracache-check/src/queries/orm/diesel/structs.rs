@@ -15,7 +15,7 @@ const DERIVES: [&str; 6] =
 
 /// The table that a struct's derives refer to.
 pub(crate) fn row_table(catalog: &Catalog<'_>, row: &Value) -> Option<TableId> {
-    let Value::Own(path) = row else { return None };
+    let Value::Own(path, _) = row else { return None };
     let (module, item) = catalog.struct_at(path)?;
     let table = match attributes::path(&item.attrs, "table_name") {
         Some(table) => table,
@@ -29,7 +29,7 @@ pub(crate) fn row_table(catalog: &Catalog<'_>, row: &Value) -> Option<TableId> {
 
 /// The columns that a derived `AsChangeset` sets.
 pub(super) fn changed_columns(flow: &mut Flow<'_>, row: &Value) -> Option<Vec<String>> {
-    let Value::Own(path) = row else { return None };
+    let Value::Own(path, _) = row else { return None };
     let catalog = flow.catalog;
     let (module, item) = catalog.struct_at(path)?;
     if !attributes::has(&item.attrs, "AsChangeset") {
@@ -53,7 +53,7 @@ pub(super) fn changed_columns(flow: &mut Flow<'_>, row: &Value) -> Option<Vec<St
 
 /// Records what a derived `Selectable` reads.
 pub(super) fn select(flow: &mut Flow<'_>, row: &Value) -> Option<Value> {
-    let Value::Own(path) = row else { return None };
+    let Value::Own(path, _) = row else { return None };
     let catalog = flow.catalog;
     let (module, item) = catalog.struct_at(path)?;
     if !attributes::has(&item.attrs, "Selectable") && !attributes::has(&item.attrs, "HasQuery") {
@@ -79,7 +79,7 @@ pub(super) fn select(flow: &mut Flow<'_>, row: &Value) -> Option<Value> {
 
 /// The query that a derived `HasQuery` starts from.
 pub(super) fn base_query(flow: &mut Flow<'_>, row: &Value) -> Option<Value> {
-    let Value::Own(path) = row else { return None };
+    let Value::Own(path, _) = row else { return None };
     let (module, item) = flow.catalog.struct_at(path)?;
     if !attributes::has(&item.attrs, "HasQuery") {
         return None;
@@ -92,9 +92,9 @@ pub(super) fn base_query(flow: &mut Flow<'_>, row: &Value) -> Option<Value> {
 
 /// The column in the `belongs_to` of `child` that refers to `parent`.
 pub(super) fn foreign_key(catalog: &Catalog<'_>, child: &Value, parent: &Value) -> Option<String> {
-    let Value::Own(path) = child else { return None };
+    let Value::Own(path, _) = child else { return None };
     let mut associations = attributes::lists(&catalog.struct_at(path)?.1.attrs, "belongs_to");
-    if let Value::Own(parent) = parent
+    if let Value::Own(parent, _) = parent
         && associations.len() > 1
     {
         associations.retain(|words| words.iter().any(|word| Some(word) == parent.last()));

@@ -36,7 +36,7 @@ pub(super) fn method(flow: &mut Flow<'_>, method: &Method<'_>) -> Option<Value> 
             receiver.clone()
         }
         (Value::Write(id), "returning", [Value::Selection(row)]) => {
-            flow.findings.writes[*id].row = Some(Value::Own(row.clone()));
+            flow.findings.writes[*id].row = Some(Value::own(row));
             receiver.clone()
         }
         (Value::Write(_), "filter" | "or_filter" | "returning" | "into_boxed", _) => receiver.clone(),

@@ -2,7 +2,7 @@
 
 use crate::queries::effects::{Names, all_columns};
 use crate::queries::orm::catalog::Catalog;
-use crate::queries::orm::value::{Equality, Operand, Relation, TableId, Value};
+use crate::queries::orm::value::{Equality, JoinCondition, Operand, Relation, TableId, Value};
 use crate::schema::Schema;
 
 #[derive(Clone, Debug, Default)]
@@ -149,6 +149,8 @@ impl Query {
 pub(crate) struct JoinKeys {
     pub(crate) from_columns: Names,
     pub(crate) to_columns: Names,
+    /// The custom conditions, whose columns are not among those above.
+    pub(crate) conditions: Vec<JoinCondition>,
     pub(crate) starts_at_parent: bool,
     pub(crate) ends_at_parent: bool,
 }
@@ -160,9 +162,17 @@ impl JoinKeys {
         } else {
             vec![relation.clone()]
         };
-        let has_condition = relation.has_condition || candidates.iter().any(|key| key.has_condition);
-        if has_condition || candidates.is_empty() {
-            return Self { from_columns: all_columns(), to_columns: all_columns(), ..Self::default() };
+        let mut conditions = relation.conditions.clone();
+        if relation.from_columns.is_empty() {
+            conditions.extend(candidates.iter().flat_map(|key| key.conditions.clone()));
+        }
+        if candidates.is_empty() {
+            return Self {
+                from_columns: all_columns(),
+                to_columns: all_columns(),
+                conditions,
+                ..Self::default()
+            };
         }
         let starts_at_key =
             candidates.iter().all(|key| is_new_key(catalog, schema, key.from, &key.from_columns));
@@ -170,9 +180,11 @@ impl JoinKeys {
         Self {
             from_columns: candidates.iter().flat_map(|key| key.from_columns.clone()).collect(),
             to_columns: candidates.iter().flat_map(|key| key.to_columns.clone()).collect(),
-            // If two primary keys are compared, either row may be inserted last.
-            starts_at_parent: starts_at_key && !ends_at_key,
-            ends_at_parent: ends_at_key && !starts_at_key,
+            // If two primary keys are compared, either row may be inserted last. A custom condition may join
+            // rows whose keys differ.
+            starts_at_parent: starts_at_key && !ends_at_key && conditions.is_empty(),
+            ends_at_parent: ends_at_key && !starts_at_key && conditions.is_empty(),
+            conditions,
         }
     }
 }

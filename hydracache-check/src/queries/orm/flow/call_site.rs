@@ -56,10 +56,10 @@ impl Method<'_> {
         let [argument] = self.arguments else { return Connection::No };
         match argument {
             Value::Foreign(name) if is_connection_type(name) => Connection::Likely,
-            Value::Own(path) if path.last().is_some_and(|name| is_connection_type(name)) => {
+            Value::Own(path, _) if path.last().is_some_and(|name| is_connection_type(name)) => {
                 Connection::Likely
             }
-            Value::Unknown | Value::Nothing | Value::Constant | Value::Own(_) | Value::Foreign(_)
+            Value::Unknown | Value::Nothing | Value::Constant | Value::Own(..) | Value::Foreign(_)
                 if self.has_word(is_connection_name) =>
             {
                 Connection::Likely

@@ -28,7 +28,7 @@ impl Flow<'_> {
             _ => {}
         }
         self.move_to(syntax.paren_token.span.open());
-        let candidates = self.catalog.resolve(self.scope, &path);
+        let candidates = self.resolve(&path);
         let name = candidates.first().and_then(|candidate| candidate.last()).unwrap_or(written);
         self.callees.others.insert(name.clone());
         let owner = self.owner(before);
@@ -93,7 +93,7 @@ impl Flow<'_> {
 
 fn shared_result(callees: &[&Callee<'_>]) -> Option<Value> {
     let first = &callees.first()?.result;
-    Some(if callees.iter().all(|callee| callee.result == *first) { first.clone() } else { Value::Unknown })
+    Some(callees.iter().fold(first.clone(), |shared, callee| shared.shared_with(&callee.result)))
 }
 
 fn foreign_result(call: &Call<'_>) -> Value {

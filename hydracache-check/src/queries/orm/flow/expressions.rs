@@ -15,6 +15,9 @@ impl Flow<'_> {
                 self.findings.mention(column, self.clause == Clause::Filter);
             }
         }
+        if let Value::Own(path, _) = &value {
+            self.note_conversions(path);
+        }
         value
     }
 
@@ -113,7 +116,7 @@ impl Flow<'_> {
         if let Some(last) = expr.path.segments.last() {
             self.move_to(last.ident.span());
         }
-        let candidates = self.catalog.resolve(self.scope, &path);
+        let candidates = self.resolve(&path);
         if let Some(value) = self.orms.iter().find_map(|orm| orm.path(self, &path, &candidates)) {
             return value;
         }
@@ -179,7 +182,9 @@ impl Flow<'_> {
             self.value(&field.expr);
         }
         let rest = literal.rest.as_ref().map_or(Value::Nothing, |rest| self.value(rest));
-        let declared = self.catalog.value_of_name(self.scope, &words(&literal.path));
+        let path = words(&literal.path);
+        self.resolve(&path);
+        let declared = self.catalog.value_of_name(self.scope, &path);
         self.orms
             .iter()
             .find_map(|orm| orm.struct_literal(self, &declared, literal, &rest))

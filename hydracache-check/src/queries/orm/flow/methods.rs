@@ -19,7 +19,7 @@ impl Flow<'_> {
             Usage::Discarded,
             Expr::Path(_),
         ) = (name.as_str(), arguments.as_slice(), usage, &*call.receiver)
-            && !matches!(receiver, Value::Own(_) | Value::Foreign(_) | Value::Built(_) | Value::Unknown)
+            && !matches!(receiver, Value::Own(..) | Value::Foreign(_) | Value::Built(_) | Value::Unknown)
         {
             self.assign(&call.receiver, element.clone());
             return Value::Nothing;
@@ -76,12 +76,29 @@ impl Flow<'_> {
     }
 
     fn own_method(&mut self, method: &Method<'_>) -> Option<Value> {
-        let mut callees = self.catalog.functions_named(method.name)?.of(&method.receiver);
+        let catalog = self.catalog;
+        let namesakes = catalog.functions_named(method.name)?;
+        let mut receiver = &method.receiver;
+        let mut callees = namesakes.of(receiver);
+        if callees.is_empty()
+            && let Some(content) = catalog.content_of(receiver)
+        {
+            receiver = content;
+            callees = namesakes.of(content);
+        }
         callees.retain(|callee| callee.function.arity_as_method().is_some());
+        let for_arguments = match (receiver, &callees[..]) {
+            (Value::Own(_, arguments), [only])
+                if !arguments.is_empty() && only.result != Value::Built(None) =>
+            {
+                catalog.result_for(only.function, arguments)
+            }
+            _ => None,
+        };
         let result = self.call_own(callees, method.arguments.len() + 1)?;
-        self.findings.escape(&method.receiver);
+        self.findings.escape(receiver);
         self.hand_over(method.arguments);
-        Some(result)
+        Some(for_arguments.unwrap_or(result))
     }
 
     fn unknown_method(&mut self, method: &Method<'_>) -> Value {
@@ -102,7 +119,7 @@ impl Flow<'_> {
             {
                 method.receiver.clone()
             }
-            Value::Unknown | Value::Own(_) if method.usage == Usage::Awaited => namesakes
+            Value::Unknown | Value::Own(..) if method.usage == Usage::Awaited => namesakes
                 .and_then(|own| own.async_results.get(&(method.arguments.len() + 1)))
                 .cloned()
                 .unwrap_or_default(),

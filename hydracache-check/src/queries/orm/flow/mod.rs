@@ -5,6 +5,7 @@ mod call_site;
 mod callees;
 mod calls;
 mod conditions;
+mod conversions;
 mod expressions;
 mod library;
 mod macros;
@@ -35,8 +36,8 @@ pub(crate) struct Flow<'a> {
     pub(crate) callees: Callees,
     /// Whether the function, or one that it calls, has SQL in a string.
     pub(crate) has_sql_strings: bool,
+    pub(crate) function: &'a Function,
     orms: &'a [&'a dyn Orm],
-    function: &'a Function,
     /// A later variable shadows an earlier one.
     variables: Vec<(String, Value)>,
     clause: Clause,

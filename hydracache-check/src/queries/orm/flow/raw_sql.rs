@@ -35,7 +35,10 @@ impl Flow<'_> {
         match statement {
             Value::Write(id) => self.findings.writes[*id].is_run = true,
             Value::Built(_) => {}
-            Value::UnknownSql => self.findings.unknown_write(UNKNOWN_SQL),
+            // The check cannot tell a migration from a script that runs while values are cached.
+            Value::UnknownSql => {
+                self.findings.unknown_write(&format!("{UNKNOWN_SQL}, which is safe to allow for migrations"));
+            }
             // That includes a query: another crate's method may have turned it into a write.
             _ => self.findings.unknown_write(&format!("the statement that `{method}` runs is unknown")),
         }

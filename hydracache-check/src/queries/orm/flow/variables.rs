@@ -3,7 +3,6 @@
 use syn::{Expr, Member, Pat};
 
 use super::Flow;
-use crate::queries::orm::catalog::Scope;
 use crate::queries::orm::value::{ActiveModel, Equality, Operand, Origin, Value};
 use crate::source::{name_of, words};
 
@@ -48,7 +47,7 @@ impl Flow<'_> {
             }
             Pat::TupleStruct(wrapper) => self.bind_wrapper(wrapper, &value),
             Pat::Struct(record) => {
-                let owner = self.catalog.value_of_name(self.scope, &words(&record.path));
+                let owner = self.matched_type(&words(&record.path), &value);
                 for field in &record.fields {
                     let content = self.field(&owner, &field.member);
                     self.bind(&field.pat, content);
@@ -61,17 +60,23 @@ impl Flow<'_> {
     /// `Some(row)` and `Json(row)` hold the value itself. The program's own tuple structs have typed fields.
     fn bind_wrapper(&mut self, wrapper: &syn::PatTupleStruct, value: &Value) {
         let path = words(&wrapper.path);
-        let owner = self.catalog.value_of_name(self.scope, &path);
+        let owner = self.matched_type(&path, value);
         let is_variant =
             path == ["Err"] || path.iter().rev().skip(1).any(|word| word.starts_with(char::is_uppercase));
         for (at, element) in wrapper.elems.iter().enumerate() {
             let content = match owner {
-                Value::Own(_) => self.field(&owner, &at.into()),
+                Value::Own(..) => self.field(&owner, &at.into()),
                 _ if is_variant || wrapper.elems.len() > 1 => Value::Unknown,
                 _ => value.clone(),
             };
             self.bind(element, content);
         }
+    }
+
+    /// The type that a pattern names. Only the value that it matches has the type arguments.
+    fn matched_type(&self, path: &[String], value: &Value) -> Value {
+        let named = self.catalog.value_of_name(self.scope, path);
+        if matches!(named, Value::Own(..)) && named.has_type_of(value) { value.clone() } else { named }
     }
 
     pub(super) fn variable(&mut self, expr: &Expr) -> Option<Value> {
@@ -110,21 +115,21 @@ impl Flow<'_> {
             (Value::Tuple(parts), Member::Unnamed(at)) => {
                 parts.get(at.index as usize).cloned().unwrap_or_default()
             }
-            (Value::Own(path), _) => self.declared_field(path, member).unwrap_or_default(),
+            (Value::Own(path, arguments), _) => match self.catalog.field_of(path, arguments, member) {
+                Some(field) => field,
+                // Another crate's wrapper counts as its content, so its `.0` is the value itself.
+                None if *member == Member::from(0) => owner.clone(),
+                None => self
+                    .catalog
+                    .content_of(owner)
+                    .map(|content| self.field(content, member))
+                    .unwrap_or_default(),
+            },
             (_, Member::Named(name)) => {
                 self.orms.iter().find_map(|orm| orm.field(self, owner, &name_of(name))).unwrap_or_default()
             }
             _ => Value::Unknown,
         }
-    }
-
-    fn declared_field(&self, path: &[String], member: &Member) -> Option<Value> {
-        let (module, item) = self.catalog.struct_at(path)?;
-        let field = match member {
-            Member::Named(name) => item.fields.iter().find(|field| field.ident.as_ref() == Some(name)),
-            Member::Unnamed(at) => item.fields.iter().nth(at.index as usize),
-        };
-        Some(self.catalog.value_of_type(Scope::of_struct(module, item), &field?.ty))
     }
 
     /// A value that covers two branches, or two elements of a list.
@@ -149,6 +154,7 @@ impl Flow<'_> {
             (Value::Active(left), Value::Active(right)) if left.table == right.table => {
                 Value::Active(ActiveModel { origin: left.origin.max(right.origin), ..left })
             }
+            (left @ Value::Own(..), right @ Value::Own(..)) => left.shared_with(&right),
             (Value::UnknownSql, _) | (_, Value::UnknownSql) => Value::UnknownSql,
             (left, right) if left.is_statement() && right.is_statement() => {
                 Value::Built(self.findings.table_of(&left))
@@ -156,7 +162,7 @@ impl Flow<'_> {
             // Both branches have the same type, so one is enough to know it.
             (Value::Unknown, known) | (known, Value::Unknown) => match known {
                 Value::Active(model) => Value::Active(ActiveModel { origin: Origin::Elsewhere, ..model }),
-                Value::Model { .. } | Value::Own(_) | Value::Foreign(_) => known,
+                Value::Model { .. } | Value::Own(..) | Value::Foreign(_) => known,
                 _ => Value::Unknown,
             },
             _ => Value::Unknown,

@@ -80,7 +80,7 @@ pub(super) fn method(flow: &mut Flow<'_>, method: &Method<'_>) -> Option<Value> 
             Value::Active(ActiveModel { table, origin: Origin::Row, is_nested })
         }
         (&Value::Model { table, .. }, "into_ex") => Value::Model { table, is_nested: true },
-        (Value::Own(form), "into_active_model") => derived_from(flow.catalog, form)?,
+        (Value::Own(form, _), "into_active_model") => derived_from(flow.catalog, form)?,
         (Value::Active(model), _) => return active_method(flow, *model, method),
         _ => return None,
     })

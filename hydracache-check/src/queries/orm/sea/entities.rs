@@ -128,8 +128,10 @@ fn identifiers(item: &syn::ItemEnum) -> Option<Table> {
     if !["Iden", "IdenStatic", "DeriveIden"].iter().any(|derive| attributes::has(&item.attrs, derive)) {
         return None;
     }
+    // SeaORM's derive accepts an `iden` on the enum, but does not use it.
+    let ignores_own_name = attributes::has(&item.attrs, "DeriveIden");
     let name = renamed(&marker.attrs)
-        .or_else(|| renamed(&item.attrs))
+        .or_else(|| renamed(&item.attrs).filter(|_| !ignores_own_name))
         .unwrap_or_else(|| name_of(&item.ident).to_snake_case());
     let mut table = Table { library: Library::SeaQuery, name, ..Table::default() };
     for variant in &item.variants {

@@ -100,7 +100,7 @@ fn join_type(method: &Method<'_>) -> Join {
 fn route(flow: &Flow<'_>, start: Option<TableId>, target: &Value) -> Option<Vec<Relation>> {
     match target {
         Value::Route(route) => Some(route.clone()),
-        Value::Own(link) => flow.catalog.links.get(link).cloned(),
+        Value::Own(link, _) => flow.catalog.links.get(link).cloned(),
         // A loader's `with((a, b))` loads `b` for each `a`.
         Value::Tuple(targets) => {
             let mut steps: Vec<Relation> = Vec::new();
@@ -132,7 +132,17 @@ fn follow(
         return Some(table);
     };
     for step in &route {
-        flow.findings.queries[id].join(step, Part::unselected(step.to), join, flow.catalog, flow.schema);
+        let mut has_known_columns = true;
+        for condition in &JoinKeys::of(step, flow.catalog, flow.schema).conditions {
+            has_known_columns &= flow.join_condition(condition);
+        }
+        let query = &mut flow.findings.queries[id];
+        query.join(step, Part::unselected(step.to), join, flow.catalog, flow.schema);
+        if !has_known_columns {
+            for part in query.parts.iter_mut().filter(|part| [step.from, step.to].contains(&part.table)) {
+                part.columns.insert(ALL.to_owned());
+            }
+        }
     }
     route.last().map(|step| step.to)
 }

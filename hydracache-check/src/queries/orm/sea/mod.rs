@@ -4,6 +4,7 @@ mod active_models;
 mod entities;
 mod hooks;
 mod joins;
+mod migrations;
 mod reads;
 mod relations;
 mod routes;
@@ -12,6 +13,7 @@ mod writes;
 
 pub(super) use self::entities::declare_entities;
 pub(super) use self::hooks::{declare_hooks, is_hook};
+pub(super) use self::migrations::{declare_migrations, has_migrations};
 pub(super) use self::relations::declare_relations;
 use super::catalog::{Catalog, Library};
 use super::flow::{Call, Flow, Method, Orm};
@@ -53,7 +55,7 @@ impl Orm for SeaOrm {
             .or_else(|| reads::method(flow, method))
             .or_else(|| joins::method(flow, method))
             .or_else(|| active_models::method(flow, method))
-            .or_else(|| routes::method(method))
+            .or_else(|| routes::method(flow, method))
     }
 
     fn is_method_call(&self, call: &Call<'_>) -> bool {

@@ -89,8 +89,20 @@ pub(super) fn method(flow: &mut Flow<'_>, method: &Method<'_>) -> Option<Value> 
         }
         (
             _,
-            "column" | "columns" | "column_as" | "select_column" | "select_column_as" | "expr" | "exprs"
-            | "expr_as" | "order_by" | "group_by",
+            "column"
+            | "columns"
+            | "column_as"
+            | "select_column"
+            | "select_column_as"
+            | "expr"
+            | "exprs"
+            | "expr_as"
+            | "order_by"
+            | "order_by_with_nulls"
+            | "group_by"
+            | "group_by_col"
+            | "group_by_columns"
+            | "distinct_on",
             [selected, ..],
         ) if is_statement => {
             flow.findings.has_unknown_columns |= !unqualified(selected).has_known_columns();
@@ -126,7 +138,7 @@ pub(super) fn unqualified(column: &Value) -> &Value {
 
 /// Records what a `DerivePartialModel` selects. Returns `None` if it may select more.
 fn select_partial(flow: &mut Flow<'_>, row: &Value) -> Option<()> {
-    let Value::Own(path) = row else { return None };
+    let Value::Own(path, _) = row else { return None };
     let catalog = flow.catalog;
     let (module, item) = catalog.struct_at(path)?;
     flow.in_scope(Scope::of_struct(module, item), |flow| {

@@ -7,7 +7,7 @@ use super::routes::action;
 use super::{SeaOrm, spelling, sql_name};
 use crate::queries::orm::catalog::{Catalog, Library, Scope, attributes, items};
 use crate::queries::orm::flow::Flow;
-use crate::queries::orm::value::{Relation, TableId, Value};
+use crate::queries::orm::value::{JoinCondition, Relation, TableId, Value};
 use crate::schema::Schema;
 use crate::source::{Function, Source, name_of, words};
 
@@ -41,7 +41,7 @@ pub(crate) fn declare_relations(catalog: &mut Catalog<'_>, schema: &Schema) {
         declare_via(catalog, schema, function);
     }
     for function in methods(source, "Linked", "link") {
-        if let (Some(Value::Own(path)), Value::Route(route)) =
+        if let (Some(Value::Own(path, _)), Value::Route(route)) =
             (catalog.owner_of(function), Flow::new(&[&SeaOrm], catalog, schema, function).run())
         {
             catalog.links.insert(path, route);
@@ -60,7 +60,7 @@ fn declare_variant(catalog: &mut Catalog<'_>, scope: Scope<'_>, table: TableId, 
     let target =
         ["belongs_to", "has_many", "has_one"].iter().find_map(|key| attributes::path(&variant.attrs, key));
     if let Some(to) = target.and_then(|path| catalog.value_of_name(scope, &path).entity()) {
-        let relation = from_attributes(catalog, table, to, &variant.attrs);
+        let relation = from_attributes(catalog, scope, table, to, &variant.attrs);
         add(catalog, &name_of(&variant.ident), relation, attributes::has(&variant.attrs, "belongs_to"));
     }
 }
@@ -77,7 +77,7 @@ fn declare_field(catalog: &mut Catalog<'_>, scope: Scope<'_>, table: TableId, fi
         }
         return;
     }
-    let relation = from_attributes(catalog, table, to, &field.attrs);
+    let relation = from_attributes(catalog, scope, table, to, &field.attrs);
     let name =
         attributes::text(&field.attrs, "relation_enum").or_else(|| catalog.tables[to].path.last().cloned());
     if let Some(reverse) = attributes::text(&field.attrs, "relation_reverse") {
@@ -89,13 +89,21 @@ fn declare_field(catalog: &mut Catalog<'_>, scope: Scope<'_>, table: TableId, fi
     add(catalog, &name.unwrap_or_default(), relation, is_foreign_key);
 }
 
-fn from_attributes(catalog: &Catalog<'_>, from: TableId, to: TableId, settings: &[Attribute]) -> Relation {
+fn from_attributes(
+    catalog: &Catalog<'_>,
+    scope: Scope<'_>,
+    from: TableId,
+    to: TableId,
+    settings: &[Attribute],
+) -> Relation {
+    let condition = attributes::code(settings, "on_condition")
+        .map(|code| JoinCondition { module: scope.module, code: vec![Stmt::Expr(code, None)] });
     Relation {
         from,
         to,
         from_columns: columns(catalog, from, settings, "from"),
         to_columns: columns(catalog, to, settings, "to"),
-        has_condition: attributes::has(settings, "on_condition"),
+        conditions: Vec::from_iter(condition),
         on_delete: action(&attributes::text(settings, "on_delete").unwrap_or_default()),
         on_update: action(&attributes::text(settings, "on_update").unwrap_or_default()),
     }
@@ -145,7 +153,7 @@ fn declare_via(catalog: &mut Catalog<'_>, schema: &Schema, function: &Function) 
         if let [first, _] = route.as_mut_slice()
             && first.to == via.to
         {
-            first.has_condition |= via.has_condition;
+            first.conditions.extend(via.conditions.iter().cloned());
         }
     }
 }

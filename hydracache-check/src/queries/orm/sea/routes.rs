@@ -1,8 +1,11 @@
 //! Expressions that build a `RelationDef`.
 
+use syn::Stmt;
+
+use super::is_declaration;
 use crate::queries::effects::ALL;
-use crate::queries::orm::flow::{Call, Method};
-use crate::queries::orm::value::{Relation, Value};
+use crate::queries::orm::flow::{Call, Flow, Method};
+use crate::queries::orm::value::{JoinCondition, Relation, Value};
 use crate::schema::Action;
 
 pub(super) fn call(call: &Call<'_>) -> Option<Value> {
@@ -16,7 +19,7 @@ pub(super) fn call(call: &Call<'_>) -> Option<Value> {
     }
 }
 
-pub(super) fn method(method: &Method<'_>) -> Option<Value> {
+pub(super) fn method(flow: &Flow<'_>, method: &Method<'_>) -> Option<Value> {
     let Value::Route(route) = &method.receiver else { return None };
     let [relation] = route.as_slice() else { return None };
     let mut relation = relation.clone();
@@ -25,12 +28,24 @@ pub(super) fn method(method: &Method<'_>) -> Option<Value> {
         ("rev", []) => relation = relation.reversed(),
         ("from", [columns]) => relation.from_columns = names(columns),
         ("to", [columns]) => relation.to_columns = names(columns),
-        ("on_condition" | "condition_type", [_]) => relation.has_condition = true,
+        ("on_condition" | "condition_type", [_]) => relation.conditions.push(condition(flow, method)),
         ("on_delete", [_]) => relation.on_delete = action_in(method),
         ("on_update", [_]) => relation.on_update = action_in(method),
         _ => return None,
     }
     Some(Value::Route(vec![relation]))
+}
+
+fn condition(flow: &Flow<'_>, method: &Method<'_>) -> JoinCondition {
+    let mut code = Vec::new();
+    // A closure may capture a subquery. Any other function is read itself, with its variables.
+    if is_declaration(flow.function) {
+        let variables =
+            flow.function.body.stmts.iter().filter(|statement| matches!(statement, Stmt::Local(_)));
+        code.extend(variables.cloned());
+    }
+    code.push(Stmt::Expr(method.syntax[0].clone(), None));
+    JoinCondition { module: flow.scope.module, code }
 }
 
 fn names(columns: &Value) -> Vec<String> {

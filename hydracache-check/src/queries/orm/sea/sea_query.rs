@@ -56,6 +56,11 @@ pub(super) fn method(flow: &mut Flow<'_>, method: &Method<'_>) -> Option<Value> 
             "and_where" | "cond_where" | "returning" | "returning_all" | "returning_col",
             _,
         ) => {}
+        // The argument is a column, even if it is a string.
+        (Value::Columns(_) | Value::Expression, "equals" | "not_equals", [other]) => {
+            column_reference(flow, other);
+            return None;
+        }
         (Value::Write(id), "table" | "into_table" | "from_table", [table]) => {
             flow.findings.writes[*id].table = table_of(flow, table);
         }

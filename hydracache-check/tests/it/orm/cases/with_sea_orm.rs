@@ -319,3 +319,45 @@ mod chore {
     // => U:chores(shortname)
     async fn reword(db: &Db) -> Result<ModelEx> { ActiveModel::builder().set_id(1).set_short_name("").update(db).await }
 }
+
+// => R:beds
+async fn square_beds(db: &Db) -> Result<u64> { Bed::find().filter(Expr::col(bed::Column::Id).equals(Alias::new("m2"))).count(db).await }
+
+// => R:beds
+async fn grouped(db: &Db) -> Result<Rows> { db.query_all(Query::select().from(Bed).column(bed::Column::Id).group_by_col("name")).await }
+
+// => R:beds(id,m2) R:sowings(bed_id)
+async fn large_and_sown(db: &Db) -> Result<u64> {
+    let large = bed::Relation::Sowing.def().on_condition(|_, _| bed::Column::Area.gt(9).into_condition());
+    Bed::find().join(JoinType::InnerJoin, large).count(db).await
+}
+
+// => R:beds R:sowings
+async fn sown_if(db: &Db, test: Test) -> Result<u64> {
+    Bed::find().join(JoinType::InnerJoin, bed::Relation::Sowing.def().on_condition(test)).count(db).await
+}
+
+struct Checked<T>(T);
+impl<T> Checked<T> { fn into_inner(self) -> T { self.0 } }
+impl<T> Deref for Checked<T> { type Target = T; fn deref(&self) -> &Self::Target { &self.0 } }
+struct Signed<U, T> { user: U, form: T }
+struct Rename { name: String }
+impl Rename { fn draft(&self) -> bed::ActiveModel { todo!() } }
+
+// => U:beds
+async fn by_pattern(db: &Db, Checked(form): Checked<Rename>) { form.draft().update(db).await; }
+
+// => U:beds
+async fn by_position(db: &Db, form: Checked<Json<Rename>>) { form.0.0.draft().update(db).await; }
+
+// => U:beds
+async fn by_method(db: &Db, form: Checked<Rename>) { form.into_inner().draft().update(db).await; }
+
+// => U:beds
+async fn by_deref(db: &Db, form: Checked<Rename>) { form.draft().update(db).await; }
+
+// => D:labels
+async fn by_field(db: &Db, Signed { form, .. }: Signed<bed::Model, label::Model>) { form.delete(db).await; }
+
+// => ?write
+async fn of_any_type<T>(db: &Db, Checked(row): Checked<T>) { row.delete(db).await; }

@@ -1,0 +1,117 @@
+//! The foreign keys that SeaORM's migrations build with sea-query.
+//!
+//! An entity need not repeat the action of its key, so a cascade may stand only there. `walk.rs` follows each
+//! `up` into its helpers, and `builders.rs` turns what it builds into SQL. The rules for SQL then apply that.
+
+mod builders;
+mod calls;
+mod terms;
+mod walk;
+
+use syn::visit::{self, Visit};
+
+use self::builders::Kind;
+use self::walk::{History, Walk};
+use super::is_declaration;
+use crate::queries::orm::catalog::Catalog;
+use crate::schema::{Action, Reference, Schema};
+use crate::source::{Function, FunctionId, Source, macro_contents, words};
+
+/// Whether the program may build its schema with sea-query.
+pub(crate) fn has_migrations(source: &Source) -> bool {
+    ["sea_orm", "sea_orm_migration", "sea_query"].iter().any(|name| source.imports_from(name))
+        || !methods(source, "MigrationTrait", "up").is_empty()
+}
+
+pub(crate) fn declare_migrations(catalog: &Catalog<'_>, schema: &mut Schema) {
+    let source = catalog.source;
+    let mut walk = Walk::new(catalog);
+    // What only a `down` calls must not be taken for other code below.
+    for down in methods(source, "MigrationTrait", "down") {
+        walk.run(down, false);
+    }
+    walk.history = History::default();
+    for (up, is_certain) in in_order(source) {
+        walk.run(up, is_certain);
+    }
+    for (id, function) in source.functions.iter().enumerate() {
+        if !walk.visited.contains(&id) && builds_key(function) {
+            walk.run(id, false);
+        }
+    }
+    merge(walk.history, schema);
+}
+
+fn methods(source: &Source, of_trait: &str, name: &str) -> Vec<FunctionId> {
+    let is_wanted =
+        |function: &Function| function.name == name && function.of_trait.as_deref() == Some(of_trait);
+    (0..source.functions.len()).filter(|&id| is_wanted(&source.functions[id])).collect()
+}
+
+/// Each `up`, and whether it certainly runs. The `Migrator` lists them in the order in which they run.
+fn in_order(source: &Source) -> Vec<(FunctionId, bool)> {
+    let mut listed = Vec::new();
+    for id in methods(source, "MigratorTrait", "migrations") {
+        let migrator = &source.functions[id];
+        listed.extend(paths_in(migrator).iter().flat_map(|path| source.resolve(migrator.module, path)));
+    }
+    let mut all = Vec::new();
+    for id in methods(source, "MigrationTrait", "up") {
+        let up = &source.functions[id];
+        let position = listed.iter().position(|path| path[..] == up.path[..up.path.len() - 1]);
+        all.push((position.unwrap_or(usize::MAX), &source.files[up.file].shown, up.line, id));
+    }
+    all.sort_unstable();
+    all.into_iter().map(|(position, .., id)| (id, position < listed.len() || listed.is_empty())).collect()
+}
+
+/// A program may also create its tables at the start, without a migration.
+fn builds_key(function: &Function) -> bool {
+    let is_of_key = |path: &Vec<String>| {
+        Kind::of(path) == Some(Kind::AddKey) || path.iter().any(|word| word == "ForeignKeyAction")
+    };
+    !is_declaration(function) && paths_in(function).iter().any(is_of_key)
+}
+
+fn paths_in(function: &Function) -> Vec<Vec<String>> {
+    struct Paths(Vec<Vec<String>>);
+
+    impl Visit<'_> for Paths {
+        fn visit_path(&mut self, path: &syn::Path) {
+            self.0.push(words(path));
+            visit::visit_path(self, path);
+        }
+
+        fn visit_macro(&mut self, call: &syn::Macro) {
+            macro_contents(call).0.iter().for_each(|statement| self.visit_stmt(statement));
+        }
+    }
+
+    let mut paths = Paths(Vec::new());
+    paths.visit_block(&function.body);
+    paths.0
+}
+
+/// The history is applied to an empty schema, because the real one already has the migrations' strings. So a
+/// builder that drops a table cannot remove the keys that another script gives it later.
+fn merge(history: History, schema: &mut Schema) {
+    let mut migrated = Schema::default();
+    for script in &history.scripts {
+        migrated.apply_sql(script);
+    }
+    for (table, key) in history.dropped_keys {
+        if let Some(table) = schema.tables.get_mut(&table) {
+            table.references.retain(|reference| reference.name.as_ref() != Some(&key));
+        }
+    }
+    for (name, table) in migrated.tables {
+        let known = schema.tables.entry(name).or_default();
+        known.references.extend(table.references.into_iter().filter(has_action));
+    }
+    schema.unreadable.extend(history.unreadable);
+}
+
+/// Any other key would only hide the action that an entity declares for the same columns.
+fn has_action(key: &Reference) -> bool {
+    key.on_delete != Action::Nothing || key.on_update != Action::Nothing
+}
