@@ -137,6 +137,12 @@ impl Queries {
         self.with_program(|program, _| report::tables(program)).unwrap_or_else(|error| panic!("{error}"))
     }
 
+    /// Facts such as `updates users.id:user.id`, for the statements of each function and of its helpers.
+    #[doc(hidden)]
+    pub fn bindings(self) -> BTreeMap<String, BTreeSet<String>> {
+        self.with_program(|program, _| report::bindings(program)).unwrap_or_else(|error| panic!("{error}"))
+    }
+
     fn with_program<T: Send>(&self, finish: fn(&Program, &Exceptions) -> T) -> Result<T, String> {
         let mut layout = if self.directories.is_empty() {
             Layout::of_workspace()?

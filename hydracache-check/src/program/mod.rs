@@ -5,12 +5,14 @@
 //! | `attributes.rs` | finds the function of each linked attribute, and what each function invalidates |
 //! | `graph.rs` | who calls whom |
 //! | `reads.rs` | the queries of each cached function, including those of its helpers |
+//! | `values.rs` | follows a binding up through helpers |
 //! | `names.rs` | the names of functions in the report and in exceptions |
 
 mod attributes;
 mod graph;
 mod names;
 mod reads;
+mod values;
 
 use std::collections::BTreeMap;
 
@@ -20,6 +22,7 @@ use self::graph::Graph;
 pub(crate) use self::graph::reachable;
 use self::names::Names;
 pub(crate) use self::reads::Read;
+use self::values::Calls;
 use crate::queries::effects::{Effects, Task};
 use crate::schema::Schema;
 use crate::source::{FunctionId, Source};
@@ -32,6 +35,7 @@ pub(crate) struct Program<'a> {
     pub(crate) graph: Graph,
     pub(crate) reads: BTreeMap<FunctionId, Read<'a>>,
     pub(crate) names: Names<'a>,
+    calls: Calls,
 }
 
 impl<'a> Program<'a> {
@@ -39,7 +43,16 @@ impl<'a> Program<'a> {
         let attributes = Attributes::of(source, effects);
         let graph = Graph::of(source, effects, &attributes);
         let reads = reads::of(effects, &attributes);
-        Self { source, schema, effects, attributes, graph, reads, names: Names::of(source) }
+        Self {
+            source,
+            schema,
+            effects,
+            attributes,
+            graph,
+            reads,
+            names: Names::of(source),
+            calls: Calls::of(source, effects),
+        }
     }
 
     /// What the function invalidates, by itself or through helpers.

@@ -1,9 +1,10 @@
 //! What a function does to the database and the cache. Tables and columns are in lower case, without a
 //! schema.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 
+use super::bindings::{Arguments, Bindings};
 use crate::source::{FunctionId, ItemPath};
 
 pub(crate) type Names = BTreeSet<String>;
@@ -34,6 +35,8 @@ pub(crate) struct Use {
     pub(crate) by_key: bool,
     /// The outermost query filters on this table, so its rows decide which rows the result has.
     pub(crate) chooses_rows: bool,
+    /// Only rows with these values matter to the result.
+    pub(crate) bindings: Bindings,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -49,11 +52,21 @@ pub(crate) struct Change {
     pub(crate) kind: Kind,
     /// The table whose change cascades to this one.
     pub(crate) cascade_of: Option<String>,
+    /// What all changed rows had in common.
+    pub(crate) before: Bindings,
+    /// What it writes to them.
+    pub(crate) after: Bindings,
 }
 
 impl Change {
     pub(crate) fn new(table: &str, kind: Kind) -> Self {
-        Self { table: table.to_owned(), kind, cascade_of: None }
+        Self {
+            table: table.to_owned(),
+            kind,
+            cascade_of: None,
+            before: Bindings::new(),
+            after: Bindings::new(),
+        }
     }
 }
 
@@ -125,6 +138,8 @@ pub(crate) struct Task {
 pub(crate) struct Effects {
     pub(crate) statements: Vec<Statement>,
     pub(crate) callees: BTreeSet<FunctionId>,
+    /// The arguments of each call, for each callee.
+    pub(crate) calls: BTreeMap<FunctionId, Vec<Arguments>>,
     /// Functions that it passes as values, as to a router.
     pub(crate) passed: BTreeSet<FunctionId>,
     /// Callees that it calls through `uncached`, inside `untracked`, or in an untracked task.

@@ -3,14 +3,17 @@
 //! | directory or file | job |
 //! |---|---|
 //! | `effects.rs` | the result of this step |
+//! | `bindings.rs` | the part of it that says which argument a column must equal |
 //! | `code/` | finds the strings, calls and manual invalidations in a body |
 //! | `sql/` | turns a string into uses and changes |
 //! | `orm/` | does the same for Diesel and SeaORM |
-//! | `views.rs`, `cascades.rs` | add what the schema implies |
+//! | `views.rs`, `cascades.rs`, `inherited.rs` | add what the schema implies |
 
+pub(crate) mod bindings;
 mod cascades;
 mod code;
 pub(crate) mod effects;
+mod inherited;
 mod orm;
 mod sql;
 mod views;
@@ -31,6 +34,7 @@ pub(crate) fn read(source: &Source, schema: &mut Schema) -> Vec<Effects> {
     for statement in effects.iter_mut().flat_map(|effects| &mut effects.statements) {
         views.add_tables(statement);
         cascades.add_to(&mut statement.changes);
+        inherited::add_bindings(&mut statement.changes, schema);
     }
     effects
 }

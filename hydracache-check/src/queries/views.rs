@@ -47,6 +47,8 @@ impl<'a> Views<'a> {
     /// One of the view's uses, with the conditions of the query that reads the view.
     fn use_behind(&self, outer: &Use, view: &Reading, at: usize) -> Use {
         let mut inner = view.statement.uses[at].clone();
+        inner.bindings =
+            view.links.follow(&view.statement.uses, &outer.bindings, self.schema).swap_remove(at);
         inner.selectors.extend(columns_behind(&outer.selectors, view, at));
         let filters = columns_behind(&outer.filters, view, at);
         inner.chooses_rows |= outer.chooses_rows && !filters.is_empty();

@@ -49,7 +49,7 @@ fn headline(program: &Program, gap: &Gap) -> String {
     )
 }
 
-fn action(Change { table, kind, cascade_of }: &Change) -> String {
+fn action(Change { table, kind, cascade_of, .. }: &Change) -> String {
     let action = match kind {
         Kind::Insert => format!("inserts into `{table}`"),
         Kind::Delete => format!("deletes from `{table}`"),

@@ -3,11 +3,13 @@
 //! A failed test prints the gaps, the doubts, the mistakes in its exceptions, and the summary. A passing test
 //! prints only the summary. `tables.rs` is for our own tests.
 
+mod bindings;
 mod doubts;
 mod gaps;
 mod summary;
 mod tables;
 
+pub(crate) use self::bindings::bindings;
 pub(crate) use self::tables::tables;
 use crate::comparison::Gap;
 use crate::exceptions::Exceptions;

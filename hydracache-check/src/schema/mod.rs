@@ -9,10 +9,12 @@
 mod migrations;
 mod statements;
 mod table;
+mod types;
 
 use std::collections::{BTreeMap, BTreeSet};
 
 pub(crate) use table::{Action, Reference, Table};
+pub(crate) use types::ColumnType;
 
 use crate::source::Unreadable;
 

@@ -103,6 +103,9 @@ impl Schema {
     }
 
     fn alter(&mut self, name: &str, operation: &[&str]) -> Option<()> {
+        if let Some(table) = self.tables.get_mut(name) {
+            table.types.alter(operation);
+        }
         match operation {
             ["rename", "to" | "as", .., new] | ["rename", new] => self.rename(name, new),
             ["rename", "column", old, "to", new]

@@ -2,11 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::types::ColumnTypes;
 use crate::tokens::{after, list, split_name};
 
 #[derive(Default)]
 pub(crate) struct Table {
     pub(crate) columns: BTreeSet<String>,
+    pub(crate) types: ColumnTypes,
     pub(crate) key: Vec<String>,
     pub(crate) references: Vec<Reference>,
     /// The words in the expression of each generated column.
@@ -48,12 +50,14 @@ impl Table {
         if !matches!(element, [] | ["constraint" | "primary" | "foreign" | "unique" | "check", ..]) {
             let (column, options) = split_name(element)?;
             self.columns.insert(column.to_owned());
+            self.types.declare(column, options);
             if let Some(expression) = after(options, &["as", "("]) {
                 self.generated
                     .insert(column.to_owned(), expression.iter().map(ToString::to_string).collect());
             }
             columns.push(column.to_owned());
         }
+        self.types.add_constraint(element);
         // SQLite needs no comma between two constraints.
         let mut name = None;
         for at in 0..element.len() {

@@ -2,6 +2,7 @@
 
 mod attributes;
 mod bad_input;
+mod bindings;
 mod calls;
 mod exceptions;
 mod fixes;

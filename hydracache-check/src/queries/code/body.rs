@@ -6,6 +6,7 @@ use syn::spanned::Spanned;
 use syn::visit::{self, Visit};
 use syn::{BinOp, Expr, ExprCall, ExprMethodCall, Pat, Stmt};
 
+use super::bindings::Runs;
 use super::calls::{Callees, Usage};
 use super::index::Index;
 use super::scope::{Scope, Types};
@@ -15,7 +16,7 @@ use super::text::{arguments, without_conversions};
 use super::transactions::{begins_db_cache_transaction, transaction_of_call};
 use crate::queries::effects::{Effects, Invalidation, Task, Transaction};
 use crate::schema::Schema;
-use crate::source::{Function, FunctionId, FunctionKind, last_word, macro_contents, name_of, words};
+use crate::source::{FunctionId, FunctionKind, last_word, macro_contents, name_of, words};
 
 /// The macros and methods whose strings are for people, as in `.context("delete from users")`.
 const MESSAGES: [&str; 17] = [
@@ -38,28 +39,37 @@ const MESSAGES: [&str; 17] = [
     "wrap_err",
 ];
 
-pub(super) fn read(index: &Index, function: &Function, schema: &Schema) -> Effects {
+pub(super) fn read(index: &Index, id: FunctionId, schema: &Schema) -> Effects {
+    let function = index.function(id);
     if function.is_migration() {
         return Effects::default();
     }
     let mut scope = Scope::new(index, function);
     scope.declare_parameters();
+    scope.hold_arguments();
     let shared = index.source.cached_option(function, "entries");
     let effects = Effects {
         transaction: scope.transaction_of_signature(),
         shares_entries_of: shared.and_then(|path| scope.functions_at(&words(&path), None).pop()),
         ..Effects::default()
     };
-    let mut body =
-        Body { scope, effects, strings: Strings::default(), is_untracked: false, has_begun: false };
+    let mut body = Body {
+        scope,
+        effects,
+        strings: Strings::default(),
+        runs: Runs::of(id),
+        is_untracked: false,
+        has_begun: false,
+    };
     body.visit_block(&function.body);
-    Effects { statements: body.strings.into_statements(&body.scope, schema), ..body.effects }
+    Effects { statements: body.strings.into_statements(body.runs, &body.scope, schema), ..body.effects }
 }
 
 struct Body<'a> {
     scope: Scope<'a>,
     effects: Effects,
     strings: Strings,
+    runs: Runs,
     is_untracked: bool,
     /// Whether it has called `begin`.
     has_begun: bool,
@@ -99,7 +109,16 @@ impl Body<'_> {
         self.visit_holes(piece);
     }
 
+    /// For a call whose arguments are not known.
     fn add_callees(&mut self, callees: &[FunctionId]) {
+        self.add_call(callees, &[]);
+    }
+
+    fn add_call(&mut self, callees: &[FunctionId], arguments: &[&Expr]) {
+        for &callee in callees {
+            let values = arguments.iter().map(|argument| self.scope.value_of(argument));
+            self.effects.calls.entry(callee).or_default().push(values.collect());
+        }
         self.effects.callees.extend(callees);
         if self.is_untracked {
             self.effects.untracked.extend(callees);
@@ -135,7 +154,7 @@ impl Body<'_> {
         };
         let path = words(&callee.path);
         let Some((name, parent)) = path.split_last() else { return };
-        self.add_callees(&self.scope.functions_at(&path, Some(call.args.len())));
+        self.add_call(&self.scope.functions_at(&path, Some(call.args.len())), &Vec::from_iter(&call.args));
         self.add_handle_call(&self.scope.handles_at(parent), name);
 
         let is_untracked = self.scope.hides_reads(&path).unwrap_or(self.is_untracked);
@@ -156,7 +175,9 @@ impl Body<'_> {
         let handles = self.scope.handles_of(&call.receiver);
         match self.scope.callees_of(call, usage) {
             _ if !handles.is_empty() => self.add_handle_call(&handles, &name),
-            Callees::Known(callees) => self.add_callees(&callees),
+            Callees::Known(callees) => {
+                self.add_call(&callees, &Vec::from_iter([&*call.receiver].into_iter().chain(&call.args)))
+            }
             Callees::Ambiguous => drop(self.effects.ambiguous.insert((name.clone(), call.args.len() + 1))),
             Callees::Foreign => self.effects.invalidations.extend(self.scope.invalidations_of(call)),
         }
@@ -201,6 +222,7 @@ impl Body<'_> {
     }
 
     fn visit_parts(&mut self, expr: &Expr, usage: Usage) {
+        self.runs.add(expr, usage, &self.scope);
         // A variable's string was added where it was declared.
         let is_variable = self.scope.variable(without_conversions(expr)).is_some() && !is_builder(expr);
         if !is_variable && self.add_string(expr).is_some() {
@@ -219,8 +241,19 @@ impl Body<'_> {
             Expr::Assign(new) if self.strings.built_by(&new.left, &self.scope).is_some() => {
                 self.append(&new.left, &new.right);
             }
-            Expr::Let(binding) => self.visit_binding(&binding.pat, &binding.expr),
-            Expr::If(_) | Expr::While(_) => self.in_scope(|body| visit::visit_expr(body, expr)),
+            Expr::Let(binding) => self.visit_let(&binding.pat, &binding.expr),
+            Expr::If(choice) => {
+                self.in_scope(|body| {
+                    body.visit_expr(&choice.cond);
+                    body.visit_block(&choice.then_branch);
+                });
+                choice.else_branch.iter().for_each(|(_, otherwise)| self.visit_expr(otherwise));
+            }
+            Expr::Match(choice) => {
+                self.visit_expr(&choice.expr);
+                choice.arms.iter().for_each(|arm| self.visit_arm_of(&choice.expr, arm));
+            }
+            Expr::While(_) => self.in_scope(|body| visit::visit_expr(body, expr)),
             Expr::ForLoop(each) => self.in_scope(|body| {
                 body.visit_binding(&each.pat, &each.expr);
                 body.visit_block(&each.body);
@@ -231,6 +264,25 @@ impl Body<'_> {
             }),
             _ => visit::visit_expr(self, expr),
         }
+    }
+
+    fn visit_let(&mut self, pattern: &Pat, value: &Expr) {
+        let first = self.scope.variables.len();
+        let held = self.scope.held_by(pattern, value);
+        let prepared = self.scope.prepared_in(value);
+        self.visit_binding(pattern, value);
+        self.scope.hold(held, first);
+        self.runs.add_let(pattern, prepared, &mut self.scope, first);
+    }
+
+    fn visit_arm_of(&mut self, matched: &Expr, arm: &syn::Arm) {
+        self.in_scope(|body| {
+            let first = body.scope.variables.len();
+            let held = body.scope.held_by(&arm.pat, matched);
+            body.scope.declare(&arm.pat, &Types::new());
+            body.scope.hold(held, first);
+            visit::visit_arm(body, arm);
+        });
     }
 
     fn visit_binding(&mut self, pattern: &Pat, value: &Expr) {
@@ -283,13 +335,6 @@ impl Visit<'_> for Body<'_> {
         self.in_scope(|body| visit::visit_block(body, block));
     }
 
-    fn visit_arm(&mut self, arm: &syn::Arm) {
-        self.in_scope(|body| {
-            body.scope.declare(&arm.pat, &Types::new());
-            visit::visit_arm(body, arm);
-        });
-    }
-
     fn visit_stmt(&mut self, statement: &Stmt) {
         match statement {
             Stmt::Expr(expr, Some(_)) => self.visit_used(expr, Usage::Consumed),
@@ -298,7 +343,7 @@ impl Visit<'_> for Body<'_> {
                 if let Some((_, otherwise)) = &init.diverge {
                     self.visit_expr(otherwise);
                 }
-                self.visit_binding(pat, &init.expr);
+                self.visit_let(pat, &init.expr);
             }
             _ => visit::visit_stmt(self, statement),
         }
@@ -314,11 +359,16 @@ impl Visit<'_> for Body<'_> {
         {
             self.strings.append(target, template, self.scope.formatted(format), &mut self.scope);
         }
-        for statement in macro_contents(call).0 {
+        let (code, unread) = macro_contents(call);
+        // A syntax of its own may declare variables, as that of `select!` does.
+        let was_opaque = self.scope.is_opaque;
+        self.scope.is_opaque |= !unread.is_empty();
+        for statement in code {
             match &statement {
                 Stmt::Expr(expr, _) if is_write || MESSAGES.contains(&&*name) => self.visit_holes(expr),
                 _ => self.visit_stmt(&statement),
             }
         }
+        self.scope.is_opaque = was_opaque;
     }
 }

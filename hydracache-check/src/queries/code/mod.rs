@@ -9,11 +9,13 @@
 //! | `text.rs` | the value of a string expression |
 //! | `choices.rs` | the values of a string that contains an `if` or a `match` |
 //! | `strings.rs` | collects a body's strings, and joins the pieces of a builder |
+//! | `bindings/` | which argument is bound to which parameter |
 //! | `manual.rs` | what a manual invalidation covers |
 //! | `transactions.rs` | who commits |
 //! | `tasks.rs` | which code runs apart from its function |
 //! | `body.rs` | walks a body, and asks the others |
 
+mod bindings;
 mod body;
 mod calls;
 mod choices;
@@ -33,8 +35,7 @@ use crate::source::Source;
 
 pub(super) fn read(source: &Source, schema: &Schema) -> Vec<Effects> {
     let index = Index::of(source);
-    let mut all: Vec<_> =
-        source.functions.iter().map(|function| body::read(&index, function, schema)).collect();
+    let mut all: Vec<_> = (0..source.functions.len()).map(|id| body::read(&index, id, schema)).collect();
     for constant in index.inlined.take() {
         all[constant] = Effects::default();
     }

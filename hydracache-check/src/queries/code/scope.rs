@@ -7,6 +7,7 @@ use syn::{Expr, FnArg, Item, Member, Pat, ReturnType, Type};
 
 use super::choices::Picks;
 use super::index::Index;
+use crate::queries::bindings::Value;
 use crate::queries::effects::Invalidation;
 use crate::source::{Function, ItemPath, ModuleId, name_of, words};
 
@@ -26,6 +27,10 @@ pub(super) struct Variable {
     pub(super) tags: Option<Vec<Invalidation>>,
     /// The index of the string that a `push` on it continues.
     pub(super) builds: Option<usize>,
+    /// The argument that it holds.
+    pub(super) value: Option<Value>,
+    /// Its text, if it is a prepared statement.
+    pub(super) prepared: Option<String>,
 }
 
 impl Variable {
@@ -43,11 +48,13 @@ pub(super) struct Scope<'a> {
     pub(super) depth: usize,
     /// `Some` while the variants of a string are collected.
     pub(super) picks: RefCell<Option<Picks>>,
+    /// Whether a name may mean a variable that was not seen.
+    pub(super) is_opaque: bool,
 }
 
 impl<'a> Scope<'a> {
     pub(super) fn new(index: &'a Index<'a>, function: &'a Function) -> Self {
-        Self { index, function, variables: Vec::new(), depth: 0, picks: RefCell::default() }
+        Self { index, function, variables: Vec::new(), depth: 0, picks: RefCell::default(), is_opaque: false }
     }
 
     pub(super) fn declare_parameters(&mut self) {
@@ -63,7 +70,12 @@ impl<'a> Scope<'a> {
 
     pub(super) fn declare(&mut self, pattern: &Pat, types: &Types) {
         match pattern {
-            Pat::Ident(variable) => self.add_variable(name_of(&variable.ident), types.clone()),
+            Pat::Ident(variable) => {
+                variable.subpat.iter().for_each(|(_, inner)| self.declare(inner, types));
+                self.add_variable(name_of(&variable.ident), types.clone());
+            }
+            Pat::Or(either) => either.cases.iter().for_each(|case| self.declare(case, types)),
+            Pat::Paren(inner) => self.declare(&inner.pat, types),
             Pat::Type(typed) => self.declare(&typed.pat, &self.types_in(self.function.module, &typed.ty)),
             Pat::Reference(inner) => self.declare(&inner.pat, types),
             Pat::Guard(inner) => self.declare(&inner.pat, types),

@@ -4,10 +4,11 @@ use std::collections::{BTreeSet, HashMap};
 
 use syn::{Expr, ExprMethodCall};
 
+use super::bindings::Runs;
 use super::scope::Scope;
 use super::text::{constructed_type, is_sql_file, without_conversions};
 use crate::queries::effects::{Doubt, Statement};
-use crate::queries::sql::{self, Text};
+use crate::queries::sql::{self, Bound, Text};
 use crate::schema::Schema;
 use crate::source::{last_word, line_of, name_of};
 use crate::tokens::HOLE;
@@ -25,7 +26,7 @@ impl Strings {
     /// Adds the text of an expression, and returns its index.
     pub(super) fn add(&mut self, expr: &Expr, value: String) -> usize {
         let appended = is_builder(expr).then(String::new);
-        self.texts.push(Text { line: first_line(expr), value, appended });
+        self.texts.push(Text { line: first_line(expr), value, appended, bound: Bound::default() });
         self.texts.len() - 1
     }
 
@@ -89,7 +90,8 @@ impl Strings {
         }
     }
 
-    pub(super) fn into_statements(self, scope: &Scope, schema: &Schema) -> Vec<Statement> {
+    pub(super) fn into_statements(mut self, runs: Runs, scope: &Scope, schema: &Schema) -> Vec<Statement> {
+        runs.bind(&mut self.texts, scope);
         let mut statements = Vec::new();
         for (at, mut text) in self.texts.into_iter().enumerate() {
             if is_sql_file(&text.value) {

@@ -1,7 +1,9 @@
 //! Turns a string into uses and changes, if it is SQL.
 //!
 //! `reads.rs` and `writes.rs` take a statement that `sqlparser` has parsed. `fragment.rs` takes all others.
+//! `bindings/` adds which argument each column must equal.
 
+mod bindings;
 mod conditions;
 mod fragment;
 mod reads;
@@ -11,6 +13,8 @@ use sqlparser::ast::{self, Ident, ObjectName};
 use sqlparser::dialect::{Dialect, MySqlDialect, PostgreSqlDialect, SQLiteDialect};
 use sqlparser::parser::Parser;
 
+use self::bindings::Links;
+pub(super) use self::bindings::{Bound, Returned};
 use super::effects::{Doubt, Statement};
 use crate::schema::Schema;
 use crate::tokens::{self, HOLE, after};
@@ -26,12 +30,16 @@ pub(super) struct Text {
     pub(super) value: String,
     /// What the program may append, as with a `QueryBuilder`. `None` if the string is complete.
     pub(super) appended: Option<String>,
+    pub(super) bound: Bound,
 }
 
 #[derive(Default)]
 pub(super) struct Reading {
     pub(super) statement: Statement,
     pub(super) outputs: Vec<Output>,
+    /// The address of each table in the parsed statement, and the index of its use.
+    factors: Vec<(*const ast::TableFactor, usize)>,
+    pub(super) links: Links,
 }
 
 /// A column that a query returns unchanged.
@@ -45,7 +53,10 @@ pub(super) struct Output {
 pub(super) fn read(text: &Text, schema: &Schema) -> Vec<Statement> {
     let whole = format!("{} {}", text.value, text.appended.as_deref().unwrap_or_default());
     let mut found = Vec::new();
-    for tokens in tokens::statements(&whole) {
+    let all = tokens::statements(&whole);
+    // Drivers differ in how they divide the parameters among several statements.
+    let bound = if all.len() == 1 { &text.bound } else { &Bound::default() };
+    for tokens in all {
         let words = tokens.words();
         let is_fragment = text.appended.is_some() || words.contains(&HOLE);
         let statement = match words[..] {
@@ -55,7 +66,7 @@ pub(super) fn read(text: &Text, schema: &Schema) -> Vec<Statement> {
                 fragment::read(&words, certain.first().map_or(0, |start| start.words().len()), schema)
             }
             _ if begins_statement(&words) => {
-                read_whole(&whole[tokens.range.clone()], &words, schema).statement
+                read_whole(&whole[tokens.range.clone()], &words, bound, schema).statement
             }
             _ if fragment::begins_clause(&words) => fragment::read(&words, 0, schema),
             _ => continue,
@@ -71,7 +82,7 @@ pub(super) fn read(text: &Text, schema: &Schema) -> Vec<Statement> {
 pub(super) fn read_view(text: &str, schema: &Schema) -> Reading {
     let tokens = tokens::statements(text).pop().unwrap_or_default();
     let words = tokens.words();
-    read_whole(text, after(&words, &["as"]).unwrap_or(&words), schema)
+    read_whole(text, after(&words, &["as"]).unwrap_or(&words), &Bound::default(), schema)
 }
 
 fn begins_statement(words: &[&str]) -> bool {
@@ -82,10 +93,11 @@ fn begins_statement(words: &[&str]) -> bool {
     )
 }
 
-fn read_whole(text: &str, words: &[&str], schema: &Schema) -> Reading {
+fn read_whole(text: &str, words: &[&str], bound: &Bound, schema: &Schema) -> Reading {
     let reason = match parse(text, words) {
         Ok(parsed) => {
-            let reading = reads::read(&parsed, schema);
+            let mut reading = reads::read(&parsed, schema);
+            bindings::add(&parsed, words, bound, schema, &mut reading);
             let is_query = matches!(parsed, ast::Statement::Query(_) | ast::Statement::CreateView(_));
             if is_query || !reading.statement.changes.is_empty() {
                 return reading;
@@ -101,7 +113,7 @@ fn read_whole(text: &str, words: &[&str], schema: &Schema) -> Reading {
     } else if !statement.uses.is_empty() {
         statement.doubts.push(Doubt::Read { what });
     }
-    Reading { statement, outputs: Vec::new() }
+    Reading { statement, ..Reading::default() }
 }
 
 fn parse(text: &str, words: &[&str]) -> Result<ast::Statement, String> {

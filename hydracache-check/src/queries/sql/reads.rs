@@ -118,6 +118,7 @@ impl Walk<'_> {
         let chooses_rows = self.scopes.first().is_some_and(|outermost| outermost.is_in_condition);
         let at = self.reading.statement.uses.len();
         self.reading.statement.uses.push(Use { table, chooses_rows, ..Use::default() });
+        self.reading.factors.push((ptr::from_ref(factor), at));
         self.scopes.last_mut()?.tables.push((alias, at));
         Some(at)
     }

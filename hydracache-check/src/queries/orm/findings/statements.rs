@@ -1,6 +1,7 @@
 //! Turns the findings into the statements that the comparison knows.
 
 use super::{Findings, Part, Verb, Write};
+use crate::queries::bindings::Bindings;
 use crate::queries::effects::{ALL, Change, Kind, Names, Statement, Use, all_columns};
 use crate::queries::orm::catalog::Catalog;
 use crate::queries::orm::value::{TableId, Value};
@@ -64,6 +65,7 @@ impl Findings {
         let table = &catalog.tables[part.table];
         filters.extend(table.columns.values().filter(|name| self.fragment_words.contains(*name)).cloned());
         Use {
+            bindings: Bindings::new(),
             table: table.name.clone(),
             chooses_rows: !filters.is_empty(),
             columns,

@@ -1,0 +1,128 @@
+//! Follows a binding up through helpers, to the function that has the attribute.
+
+use std::cell::RefCell;
+use std::collections::{BTreeSet, HashMap};
+use std::rc::Rc;
+
+use super::{Program, reachable};
+use crate::queries::bindings::{Binding, Type, Value};
+use crate::queries::effects::Effects;
+use crate::source::{FunctionId, Source};
+
+type Values = Rc<BTreeSet<Value>>;
+
+/// For each function that may lead to one statement, its callees that do so too.
+type Routes = HashMap<FunctionId, Vec<FunctionId>>;
+
+pub(super) struct Calls {
+    /// For each function, all that call it, pass it as a value, or have a call that may mean it.
+    users: Vec<Vec<FunctionId>>,
+    routes: RefCell<HashMap<FunctionId, Rc<Routes>>>,
+    known: RefCell<HashMap<(FunctionId, Values, FunctionId), Option<Values>>>,
+}
+
+impl Calls {
+    pub(super) fn of(source: &Source, effects: &[Effects]) -> Self {
+        let mut users = vec![Vec::new(); effects.len()];
+        let mut ambiguous = HashMap::<_, Vec<_>>::new();
+        for (user, own) in effects.iter().enumerate() {
+            own.callees.union(&own.passed).for_each(|&used| users[used].push(user));
+            for (name, arity) in &own.ambiguous {
+                ambiguous.entry((name, Some(*arity))).or_default().push(user);
+            }
+        }
+        for (function, users) in source.functions.iter().zip(&mut users) {
+            users.extend(ambiguous.get(&(&function.name, function.arity_as_method())).into_iter().flatten());
+        }
+        Self { users, routes: RefCell::default(), known: RefCell::default() }
+    }
+
+    fn routes_to(&self, holder: FunctionId) -> Rc<Routes> {
+        let mut all = self.routes.borrow_mut();
+        let routes = all.entry(holder).or_insert_with(|| {
+            let mut routes = Routes::new();
+            reachable([holder], |used| {
+                self.users[used].iter().for_each(|&user| routes.entry(user).or_default().push(used));
+                self.users[used].iter().copied()
+            });
+            Rc::new(routes)
+        });
+        Rc::clone(routes)
+    }
+}
+
+impl Program<'_> {
+    /// The values of these bindings in `function`, if all are known and fit into an exact tag.
+    pub(crate) fn ids_in(&self, function: FunctionId, bindings: &[&Binding]) -> Option<BTreeSet<Value>> {
+        let mut ids = BTreeSet::new();
+        for binding in bindings {
+            let values = self.values_in(function, binding)?;
+            if !binding.is_exact || values.iter().any(|value| value.of_type.id().is_none()) {
+                return None;
+            }
+            ids.extend(values.iter().cloned());
+        }
+        Some(ids)
+    }
+
+    /// Each value that the binding has while `function` runs, as an attribute of `function` would refer to
+    /// it. `None` if one of them is unknown there.
+    pub(crate) fn values_in(&self, function: FunctionId, binding: &Binding) -> Option<Values> {
+        let question = (binding.function, Rc::clone(&binding.values), function);
+        if let Some(answer) = self.calls.known.borrow().get(&question) {
+            return answer.clone();
+        }
+        // A recursive call finds this answer, because it may pass any value.
+        self.calls.known.borrow_mut().insert(question.clone(), None);
+        let answer = self.collect_values(function, binding).map(Rc::new);
+        self.calls.known.borrow_mut().insert(question, answer.clone());
+        answer
+    }
+
+    fn collect_values(&self, function: FunctionId, binding: &Binding) -> Option<BTreeSet<Value>> {
+        let module = &self.source.modules[self.source.functions[function].module].path;
+        let is_visible = |value: &Value| module.starts_with(&value.visible_in);
+        let mut values = BTreeSet::new();
+        if function == binding.function {
+            values.extend(binding.values.iter().cloned());
+        }
+        let effects = &self.effects[function];
+        for &callee in self.calls.routes_to(binding.function).get(&function).into_iter().flatten() {
+            let called = &self.source.functions[callee];
+            let as_method = (called.name.clone(), called.arity_as_method().unwrap_or_default());
+            if effects.passed.contains(&callee) || effects.ambiguous.contains(&as_method) {
+                return None;
+            }
+            for inner in &*self.values_in(callee, binding)? {
+                if !is_visible(inner) {
+                    return None;
+                }
+                for arguments in effects.calls.get(&callee)? {
+                    values.insert(passed_as(inner, arguments)?);
+                }
+            }
+        }
+        (!values.is_empty() && values.iter().all(is_visible)).then_some(values)
+    }
+}
+
+/// What the caller has for a value of its callee.
+fn passed_as(inner: &Value, arguments: &[Option<Value>]) -> Option<Value> {
+    let (position, declared) = inner.argument.as_ref()?;
+    let mut outer = arguments.get(*position)?.clone()?;
+    // With another type, the compiler has applied a `Deref` or the callee is generic.
+    let is_same = outer.of_type == *declared || outer.of_type.is_spelled_like(declared);
+    match &inner.path[1..] {
+        [] if is_same => {}
+        [] => outer.of_type = Type::Other,
+        fields if is_same => {
+            outer.path.extend_from_slice(fields);
+            outer.of_type = inner.of_type.clone();
+            if inner.visible_in.len() > outer.visible_in.len() {
+                outer.visible_in.clone_from(&inner.visible_in);
+            }
+        }
+        _ => return None,
+    }
+    Some(outer)
+}

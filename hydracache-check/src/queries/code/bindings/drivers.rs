@@ -1,0 +1,167 @@
+//! How each driver takes a string and its parameters.
+
+use std::borrow::Cow;
+
+use syn::{Expr, ExprMethodCall};
+
+use super::{without_errors, wrapped_in};
+use crate::queries::code::calls::{Callees, Usage};
+use crate::queries::code::scope::Scope;
+use crate::queries::code::text::{arguments, without_conversions};
+use crate::source::{last_word, words};
+use crate::tokens::HOLE;
+
+/// The functions of sqlx that `bind` continues.
+const QUERIES: [&str; 3] = ["query", "query_as", "query_scalar"];
+
+/// The methods of rusqlite, tokio-postgres and mysql that take a list of parameters.
+const LIST_METHODS: [&str; 13] = [
+    "exec",
+    "exec_drop",
+    "exec_first",
+    "exec_map",
+    "execute",
+    "exists",
+    "insert",
+    "query",
+    "query_and_then",
+    "query_map",
+    "query_one",
+    "query_opt",
+    "query_row",
+];
+
+/// The expression that takes the string: `query(..)` in `query(..).bind(id)`.
+pub(super) fn start_of(expr: &Expr) -> &Expr {
+    match expr {
+        Expr::MethodCall(call) if call.method == "bind" || call.method == "persistent" => {
+            start_of(&call.receiver)
+        }
+        _ => expr,
+    }
+}
+
+/// The name of the function or macro of sqlx, if the expression calls one.
+pub(super) fn sqlx_name(start: &Expr) -> Option<String> {
+    let name = match start {
+        Expr::Call(call) => match &*call.func {
+            Expr::Path(callee) => last_word(&callee.path),
+            _ => return None,
+        },
+        Expr::Macro(call) => last_word(&call.mac.path).replace("_file", "").replace("_unchecked", ""),
+        _ => return None,
+    };
+    QUERIES.contains(&&*name).then_some(name)
+}
+
+/// The parameters of a query. sqlx may get further ones later, which does not move these.
+pub(super) fn parameters_of(query: &Expr) -> Vec<Cow<'_, Expr>> {
+    match query {
+        Expr::MethodCall(call) if call.method == "persistent" => parameters_of(&call.receiver),
+        Expr::MethodCall(call) if call.method == "bind" => {
+            let mut parameters = parameters_of(&call.receiver);
+            parameters.extend(call.args.first().map(Cow::Borrowed));
+            parameters
+        }
+        // The list comes after the string, unless the receiver is a prepared statement.
+        Expr::MethodCall(call) => call.args.iter().take(2).find_map(elements_of).unwrap_or_default(),
+        Expr::Macro(call) => {
+            let parameters = arguments_from_string(&call.mac).skip(1).map(|parameter| match parameter {
+                // Here, `as _` only turns off the check of the type.
+                Expr::Cast(cast) if matches!(*cast.ty, syn::Type::Infer(_)) => *cast.expr,
+                other => other,
+            });
+            parameters.map(Cow::Owned).collect()
+        }
+        _ => Vec::new(),
+    }
+}
+
+/// The arguments of a macro, without the type that `query_as!` begins with.
+fn arguments_from_string(call: &syn::Macro) -> impl Iterator<Item = Expr> {
+    arguments(call).into_iter().skip(usize::from(last_word(&call.path).contains("_as")))
+}
+
+impl Scope<'_> {
+    /// The string, if the expression passes one to a driver. The program's own functions and macros with the
+    /// same names do not count, because they may bind something else.
+    pub(super) fn text_of_query(&self, start: &Expr, usage: Usage) -> Option<String> {
+        match start {
+            Expr::MethodCall(call) => self.text_before_list(call, usage),
+            _ if sqlx_name(start).is_none() => None,
+            Expr::Call(call) if call.args.len() == 1 && self.variable(&call.func).is_none() => {
+                let Expr::Path(callee) = &*call.func else { return None };
+                if !self.functions_at(&words(&callee.path), None).is_empty() {
+                    return None;
+                }
+                self.text_of(wrapped_in(&call.args[0], "AssertSqlSafe").unwrap_or(&call.args[0]))
+            }
+            Expr::Macro(call) if self.index.macros(&last_word(&call.mac.path)).is_empty() => {
+                self.text_of(&arguments_from_string(&call.mac).next()?)
+            }
+            _ => None,
+        }
+    }
+
+    fn text_before_list(&self, call: &ExprMethodCall, usage: Usage) -> Option<String> {
+        if !LIST_METHODS.iter().any(|name| call.method == name) {
+            return None;
+        }
+        let first = call.args.first()?;
+        let (text, list) = match self.prepared_in(&call.receiver) {
+            Some(text) => (text, first),
+            None => {
+                let list = call.args.iter().nth(1)?;
+                (self.text_of(first).or_else(|| self.prepared_in(first))?, list)
+            }
+        };
+        // For SQLite's own drivers, `$2` is a name, whose position is that of its first mention.
+        let is_postgres = matches!((usage, list), (Usage::Awaited, Expr::Reference(_)));
+        let is_foreign = matches!(self.callees_of(call, usage), Callees::Foreign);
+        let is_understood = elements_of(list).is_some() && (is_postgres || has_numbers_in_order(&text));
+        (is_foreign && is_understood).then_some(text)
+    }
+
+    /// The text, if the expression is a prepared statement.
+    pub(in crate::queries::code) fn prepared_in(&self, expr: &Expr) -> Option<String> {
+        match without_errors(without_conversions(expr)) {
+            Expr::MethodCall(call) if call.method == "unwrap" || call.method == "expect" => {
+                self.prepared_in(&call.receiver)
+            }
+            Expr::MethodCall(call) if call.method == "prepare" || call.method == "prepare_cached" => {
+                let is_foreign = matches!(self.callees_of(call, Usage::Other), Callees::Foreign);
+                if is_foreign { self.text_of(call.args.first()?) } else { None }
+            }
+            other => self.variable(other)?.prepared.clone(),
+        }
+    }
+}
+
+fn elements_of(list: &Expr) -> Option<Vec<Cow<'_, Expr>>> {
+    match list {
+        Expr::Reference(reference) => elements_of(&reference.expr),
+        Expr::Array(syn::ExprArray { elems, .. }) | Expr::Tuple(syn::ExprTuple { elems, .. }) => {
+            Some(elems.iter().map(Cow::Borrowed).collect())
+        }
+        Expr::Macro(call) if last_word(&call.mac.path) == "params" => {
+            Some(arguments(&call.mac).into_iter().map(Cow::Owned).collect())
+        }
+        _ => None,
+    }
+}
+
+/// Whether `$1`, `$2` and so on are first mentioned in that order.
+fn has_numbers_in_order(text: &str) -> bool {
+    if text.contains(HOLE) {
+        return false;
+    }
+    let mut highest = 0;
+    for rest in text.split('$').skip(1) {
+        let digits = rest.split(|character: char| !character.is_ascii_digit()).next().unwrap_or_default();
+        match digits.parse::<usize>() {
+            Ok(number) if number <= highest + 1 => highest = highest.max(number),
+            _ => return false,
+        }
+    }
+    true
+}

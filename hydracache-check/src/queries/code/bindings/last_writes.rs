@@ -1,0 +1,117 @@
+//! The statements of a body after whose commit nothing can fail.
+//!
+//! A function that ends without a result does not invalidate `{result}`, although its row may exist. That
+//! happens after an error, a panic, or a cancellation at an `.await`.
+
+use syn::visit::{self, Visit};
+use syn::{Expr, ExprMethodCall, Ident, Pat, Stmt};
+
+use super::{without_errors, wrapped_in};
+use crate::source::{last_word, macro_contents};
+
+const HARMLESS_MACROS: [&str; 9] =
+    ["debug", "eprintln", "error", "format", "info", "println", "trace", "vec", "warn"];
+
+/// Whether the function returns a result whenever this call, in the statement at this index, is committed.
+pub(super) fn is_last(statements: &[Stmt], at: usize, call: &ExprMethodCall) -> bool {
+    let commit = commit_of(statements, at, call).unwrap_or(at);
+    !Findings::of(&statements[commit + 1..], None).may_fail && !Findings::of(statements, None).returns_early
+}
+
+/// The index of the statement that commits the call's transaction, if nothing else can commit it.
+fn commit_of(statements: &[Stmt], at: usize, call: &ExprMethodCall) -> Option<usize> {
+    let executor = if call.args.len() == 1 { &call.args[0] } else { &*call.receiver };
+    let name = variable_in(executor)?;
+    let commit = at + statements[at..].iter().position(|statement| commits(statement, name))?;
+    let is_shadowed = statements[at..commit].iter().any(|statement| declares(statement, name));
+    let is_kept = !Findings::of(&statements[at..commit], Some(name)).moves_variable;
+    (is_kept && !is_shadowed).then_some(commit)
+}
+
+/// `tx` for `&mut *tx` and `tx.as_mut()`.
+fn variable_in(executor: &Expr) -> Option<&Ident> {
+    match executor {
+        Expr::Reference(syn::ExprReference { expr: inner, .. })
+        | Expr::Unary(syn::ExprUnary { expr: inner, .. }) => variable_in(inner),
+        Expr::MethodCall(call) if call.method == "as_mut" => variable_in(&call.receiver),
+        Expr::Path(path) => path.path.get_ident(),
+        _ => None,
+    }
+}
+
+fn commits(statement: &Stmt, transaction: &Ident) -> bool {
+    let Stmt::Expr(expr, Some(_)) = statement else { return false };
+    matches!(without_errors(expr), Expr::MethodCall(call)
+        if call.method == "commit" && is_variable(&call.receiver, transaction))
+}
+
+fn is_variable(expr: &Expr, name: &Ident) -> bool {
+    matches!(expr, Expr::Path(path) if path.path.is_ident(name))
+}
+
+/// Whether the statement is a `let` with this variable in its pattern.
+pub(super) fn declares(statement: &Stmt, name: &Ident) -> bool {
+    struct Declared<'a>(&'a Ident, bool);
+
+    impl Visit<'_> for Declared<'_> {
+        fn visit_pat(&mut self, pattern: &Pat) {
+            self.1 |= matches!(pattern, Pat::Ident(variable) if variable.ident == *self.0);
+            visit::visit_pat(self, pattern);
+        }
+    }
+
+    let Stmt::Local(local) = statement else { return false };
+    let mut declared = Declared(name, false);
+    declared.visit_pat(&local.pat);
+    declared.1
+}
+
+#[derive(Default)]
+struct Findings<'a> {
+    variable: Option<&'a Ident>,
+    may_fail: bool,
+    /// It has a `return` with something else than an error.
+    returns_early: bool,
+    /// It commits the variable, or passes it by value.
+    moves_variable: bool,
+}
+
+impl<'a> Findings<'a> {
+    fn of(statements: &[Stmt], variable: Option<&'a Ident>) -> Self {
+        let mut findings = Self { variable, ..Self::default() };
+        statements.iter().for_each(|statement| findings.visit_stmt(statement));
+        findings
+    }
+
+    fn note_move(&mut self, expr: &Expr) {
+        self.moves_variable |= self.variable.is_some_and(|name| is_variable(expr, name));
+    }
+}
+
+impl Visit<'_> for Findings<'_> {
+    fn visit_expr(&mut self, expr: &Expr) {
+        match expr {
+            Expr::Try(_) | Expr::Await(_) | Expr::Index(_) => self.may_fail = true,
+            Expr::Return(exit) => {
+                self.may_fail = true;
+                self.returns_early |=
+                    exit.expr.as_ref().is_none_or(|value| wrapped_in(value, "Err").is_none());
+            }
+            Expr::Call(call) => call.args.iter().for_each(|argument| self.note_move(argument)),
+            Expr::MethodCall(call) => {
+                self.may_fail |= call.method == "unwrap" || call.method == "expect";
+                call.args.iter().for_each(|argument| self.note_move(argument));
+                if call.method == "commit" {
+                    self.note_move(&call.receiver);
+                }
+            }
+            _ => {}
+        }
+        visit::visit_expr(self, expr);
+    }
+
+    fn visit_macro(&mut self, call: &syn::Macro) {
+        self.may_fail |= !HARMLESS_MACROS.contains(&&*last_word(&call.path));
+        macro_contents(call).0.iter().for_each(|statement| self.visit_stmt(statement));
+    }
+}

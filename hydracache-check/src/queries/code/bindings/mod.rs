@@ -1,0 +1,51 @@
+//! Finds the arguments that a function binds to the parameters of its queries.
+//!
+//! An attribute reads its placeholders before the body runs. So only an argument that cannot change counts.
+//!
+//! | file | job |
+//! |---|---|
+//! | `types.rs` | what kind of id a type is |
+//! | `values.rs` | which argument an expression or a variable holds |
+//! | `drivers.rs` | how each driver takes a string and its parameters |
+//! | `runs.rs` | collects the places that run each string |
+//! | `returned.rs` | whether the function returns the key of a new row |
+//! | `last_writes.rs` | the statements after whose commit nothing can fail |
+
+mod drivers;
+mod last_writes;
+mod returned;
+mod runs;
+mod types;
+mod values;
+
+pub(super) use self::runs::Runs;
+
+use syn::Expr;
+
+/// The methods that change only the error of a `Result`.
+const ERROR_ADAPTERS: [&str; 5] = ["context", "inspect_err", "map_err", "with_context", "wrap_err"];
+
+/// The expression inside `?`, `.await` and the methods that change only an error.
+fn without_errors(expr: &Expr) -> &Expr {
+    match expr {
+        Expr::Await(syn::ExprAwait { base: inner, .. })
+        | Expr::Try(syn::ExprTry { expr: inner, .. })
+        | Expr::Paren(syn::ExprParen { expr: inner, .. })
+        | Expr::Group(syn::ExprGroup { expr: inner, .. }) => without_errors(inner),
+        Expr::MethodCall(call) if ERROR_ADAPTERS.iter().any(|name| call.method == name) => {
+            without_errors(&call.receiver)
+        }
+        _ => expr,
+    }
+}
+
+/// The argument, if the expression is a call such as `Ok(..)`.
+fn wrapped_in<'e>(expr: &'e Expr, wrapper: &str) -> Option<&'e Expr> {
+    let Expr::Call(call) = expr else { return None };
+    let Expr::Path(callee) = &*call.func else { return None };
+    if callee.path.segments.last()?.ident == wrapper && call.args.len() == 1 {
+        call.args.first()
+    } else {
+        None
+    }
+}

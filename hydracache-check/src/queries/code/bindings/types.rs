@@ -1,0 +1,151 @@
+//! What kind of id a type is.
+
+use syn::{GenericArgument, Item, ItemStruct, Member, PathArguments, Visibility};
+
+use crate::queries::bindings::{Id, Type, Value};
+use crate::queries::code::scope::Scope;
+use crate::source::{ItemPath, ModuleId, last_word, name_of, words};
+
+/// Aliases and wrappers can refer to each other in a cycle, in code that is not compiled.
+const MAX_NESTED_TYPES: usize = 8;
+
+pub(super) const EXTRACTORS: [&str; 4] = ["Form", "Json", "Path", "Query"];
+
+impl<'a> Scope<'a> {
+    /// `None` if the value may change behind a `&mut`.
+    pub(super) fn type_of(&self, module: ModuleId, written: &syn::Type) -> Option<Type> {
+        self.nested_type(module, written, 0)
+    }
+
+    fn nested_type(&self, module: ModuleId, written: &syn::Type, depth: usize) -> Option<Type> {
+        let nested = |inner| self.nested_type(module, inner, depth + 1);
+        match written {
+            _ if depth > MAX_NESTED_TYPES => Some(Type::Other),
+            syn::Type::Reference(reference) if reference.mutability.is_some() => None,
+            syn::Type::Reference(syn::TypeReference { elem, .. })
+            | syn::Type::Paren(syn::TypeParen { elem, .. })
+            | syn::Type::Group(syn::TypeGroup { elem, .. }) => nested(elem),
+            syn::Type::Slice(syn::TypeSlice { elem, .. }) | syn::Type::Array(syn::TypeArray { elem, .. }) => {
+                Some(list_of(elem))
+            }
+            syn::Type::Tuple(tuple) => tuple.elems.iter().map(nested).collect::<Option<_>>().map(Type::Tuple),
+            syn::Type::Path(named) if named.qself.is_none() => self.named_type(module, &named.path, depth),
+            _ => Some(Type::Other),
+        }
+    }
+
+    fn named_type(&self, module: ModuleId, path: &syn::Path, depth: usize) -> Option<Type> {
+        let name = last_word(path);
+        let inner = |written| self.nested_type(module, written, depth + 1);
+        match (&*name, first_argument(path)) {
+            ("i8" | "i16" | "i32" | "i64" | "isize" | "u8" | "u16" | "u32" | "u64" | "usize", _) => {
+                return Some(Type::Id(Id::Integer));
+            }
+            ("str" | "String", _) => return Some(Type::Id(Id::Text)),
+            ("Vec", Some(element)) => return Some(list_of(element)),
+            ("Arc" | "Box" | "Cow" | "Rc", Some(pointee)) => return inner(pointee),
+            // For other types, `Some` may add a mark to the tag.
+            ("Option", Some(some)) => {
+                return Some(match inner(some)? {
+                    Type::Id(id) if id != Id::Bytes => Type::Optional(id),
+                    _ => Type::Other,
+                });
+            }
+            ("Self", _) if module == self.function.module => return inner(self.function.self_type.as_ref()?),
+            _ => {}
+        }
+        match (self.declaration(module, path), first_argument(path)) {
+            (Some((_, module, Item::Type(alias))), None) => self.nested_type(module, &alias.ty, depth + 1),
+            (Some((path, module, Item::Struct(declared))), _) => {
+                Some(Type::Struct(path, self.wrapped_id(module, declared, depth)))
+            }
+            (None, None) if name == "Uuid" => Some(Type::Id(Id::Uuid)),
+            (None, Some(extracted)) if EXTRACTORS.contains(&&*name) => {
+                Some(Type::Extractor(Box::new(inner(extracted)?)))
+            }
+            _ => Some(Type::Other),
+        }
+    }
+
+    /// The program's own type with this path.
+    pub(super) fn declaration(
+        &self,
+        module: ModuleId,
+        path: &syn::Path,
+    ) -> Option<(ItemPath, ModuleId, &'a Item)> {
+        self.index.source.resolve(module, &words(path)).into_iter().find_map(|path| {
+            let &(module, item) = self.index.types.get(&path)?;
+            Some((path, module, item))
+        })
+    }
+
+    /// A `KeySegment` by hand may give two equal ids different tags, so only the derive counts.
+    fn wrapped_id(&self, module: ModuleId, declared: &ItemStruct, depth: usize) -> Option<Id> {
+        if declared.fields.len() != 1 || !derives(declared, "KeySegment") {
+            return None;
+        }
+        match self.nested_type(module, &declared.fields.iter().next()?.ty, depth + 1)? {
+            Type::Id(id) => Some(id),
+            _ => None,
+        }
+    }
+
+    pub(super) fn struct_of(&self, of_type: &Type) -> Option<(ModuleId, &'a ItemStruct)> {
+        let Type::Struct(path, _) = of_type else { return None };
+        match self.index.types.get(path)? {
+            (module, Item::Struct(declared)) => Some((*module, declared)),
+            _ => None,
+        }
+    }
+
+    pub(super) fn field_of(&self, mut value: Value, member: &Member) -> Option<Value> {
+        if let (Type::Tuple(elements), Member::Unnamed(position)) = (&value.of_type, member) {
+            value.of_type = elements.get(position.index as usize)?.clone();
+        } else {
+            let (module, declared) = self.struct_of(&value.of_type)?;
+            let mut fields = declared.fields.iter().zip(declared.fields.members());
+            let (field, _) = fields.find(|(_, own)| own == member)?;
+            value.of_type = self.type_of(module, &field.ty)?;
+            let visible_in = visible_in(&field.vis, &self.index.source.modules[module].path);
+            if visible_in.len() > value.visible_in.len() {
+                value.visible_in = visible_in.to_vec();
+            }
+        }
+        value.path.push(match member {
+            Member::Named(name) => name_of(name),
+            Member::Unnamed(position) => position.index.to_string(),
+        });
+        Some(value)
+    }
+}
+
+pub(super) fn first_argument(path: &syn::Path) -> Option<&syn::Type> {
+    let PathArguments::AngleBracketed(list) = &path.segments.last()?.arguments else { return None };
+    list.args.iter().find_map(|argument| match argument {
+        GenericArgument::Type(first) => Some(first),
+        _ => None,
+    })
+}
+
+pub(super) fn derives(declared: &ItemStruct, name: &str) -> bool {
+    let lists = declared.attrs.iter().filter_map(|attribute| attribute.meta.require_list().ok());
+    let mut tokens = lists.filter(|list| list.path.is_ident("derive")).flat_map(|list| list.tokens.clone());
+    tokens.any(|token| matches!(token, proc_macro2::TokenTree::Ident(derived) if derived == name))
+}
+
+fn list_of(element: &syn::Type) -> Type {
+    match element {
+        syn::Type::Path(named) if named.path.is_ident("u8") => Type::Id(Id::Bytes),
+        _ => Type::Other,
+    }
+}
+
+/// The module within which code can refer to a field. Empty if all code can.
+fn visible_in<'m>(visibility: &Visibility, module: &'m [String]) -> &'m [String] {
+    match visibility {
+        Visibility::Public(_) => &[],
+        Visibility::Restricted(to) if to.path.is_ident("crate") => &module[..1],
+        Visibility::Restricted(to) if to.path.is_ident("super") => &module[..module.len() - 1],
+        _ => module,
+    }
+}

@@ -1,0 +1,70 @@
+//! Passes the key of a deleted row on to the rows that its cascade deletes.
+
+use super::bindings::Bindings;
+use super::effects::{Change, Kind};
+use crate::schema::{Action, Reference, Schema};
+
+/// `changes` are those of one statement, with their cascades.
+pub(super) fn add_bindings(changes: &mut [Change], schema: &Schema) {
+    if changes.iter().all(|change| change.before.is_empty()) {
+        return;
+    }
+    let mut revised = Vec::new();
+    for (at, change) in changes.iter().enumerate() {
+        match ways_to(change, changes, schema)[..] {
+            [] => {}
+            [(cause, reference)]
+                if change.cascade_of.is_some()
+                    && change.kind == Kind::Delete
+                    && ways_to(cause, changes, schema).is_empty() =>
+            {
+                revised.push((at, inherited(cause, reference, &change.table, schema)));
+            }
+            // The change also stands for rows with other values.
+            _ => revised.push((at, Bindings::new())),
+        }
+    }
+    for (at, before) in revised {
+        changes[at].before = before;
+    }
+}
+
+/// Each change and foreign key by which a cascade may make a change of this kind.
+fn ways_to<'a>(change: &Change, all: &'a [Change], schema: &'a Schema) -> Vec<(&'a Change, &'a Reference)> {
+    let mut ways = Vec::new();
+    for reference in schema.tables.get(&change.table).into_iter().flat_map(|table| &table.references) {
+        for cause in all.iter().filter(|cause| cause.table == reference.parent) {
+            let is_way = match (&cause.kind, &change.kind) {
+                (Kind::Delete, Kind::Delete) => reference.on_delete == Action::Cascade,
+                (_, Kind::Update(set)) if !reference.columns.iter().all(|column| set.contains(column)) => {
+                    false
+                }
+                (Kind::Delete, Kind::Update(_)) => reference.on_delete == Action::Reset,
+                (Kind::Update(_), Kind::Update(_)) => reference.on_update != Action::Nothing,
+                _ => false,
+            };
+            if is_way {
+                ways.push((cause, reference));
+            }
+        }
+    }
+    ways
+}
+
+fn inherited(cause: &Change, reference: &Reference, child: &str, schema: &Schema) -> Bindings {
+    let referenced = match schema.tables.get(&cause.table) {
+        Some(parent) if reference.parent_columns.is_empty() => &parent.key,
+        _ => &reference.parent_columns,
+    };
+    let mut bindings = Bindings::new();
+    // After a rename, the list has the old and the new name of a column.
+    if referenced.len() != reference.columns.len() {
+        return bindings;
+    }
+    for (own, of_parent) in reference.columns.iter().zip(referenced) {
+        if let Some(binding) = cause.before.get(of_parent) {
+            bindings.insert(own.clone(), binding.clone().compared_with(schema, child, own));
+        }
+    }
+    bindings
+}
