@@ -36,6 +36,7 @@ pub fn queries() -> Queries {
 ///     .allow_table("prices", "a change feed follows it")
 ///     .allow_read("head_count", "relies on its ttl")
 ///     .allow_write("seed", "runs before the server starts")
+///     .allow_trigger("audit", "writes only to history tables")
 ///     .skip_path("tools/import", "another program")
 ///     .run();
 /// ```
@@ -91,8 +92,14 @@ impl Queries {
         self.allow(Subject::Write(function.to_owned()), why)
     }
 
-    /// Allows a program without any `CREATE TABLE`. The check then sees no cascades and no views. Without
-    /// primary keys, an insert concerns every read of its table.
+    /// Allows a trigger or an SQL function that is not fully understood, such as one with `EXECUTE`. Give the
+    /// name that the report prints. The changes that the check has found in it still count.
+    pub fn allow_trigger(self, name: &str, why: &str) -> Self {
+        self.allow(Subject::Trigger(name.to_owned()), why)
+    }
+
+    /// Allows cached tables without a `CREATE TABLE`. The check then sees none of their cascades, views and
+    /// triggers. Without a primary key, an insert concerns every read of its table.
     pub fn allow_no_schema(self, why: &str) -> Self {
         self.allow(Subject::NoSchema, why)
     }

@@ -23,6 +23,7 @@ pub(crate) enum Subject {
     Table(String),
     Read(String),
     Write(String),
+    Trigger(String),
     Path(PathBuf),
     NoSchema,
 }
@@ -35,6 +36,7 @@ pub(crate) enum Allowed {
     Table(String),
     Read(FunctionId),
     Write(FunctionId),
+    Trigger(String),
     NoSchema,
 }
 
@@ -111,6 +113,7 @@ impl Subject {
                     .flat_map(|&write| reads.iter().map(move |&read| Allowed::Pair { write, read }))
                     .collect()
             }
+            Self::Trigger(name) => vec![trigger(name, program)?],
             Self::Path(_) => Vec::new(),
             Self::NoSchema => vec![Allowed::NoSchema],
         })
@@ -153,6 +156,13 @@ fn table(name: &str, program: &Program) -> Result<String, String> {
     if is_known { Ok(table) } else { Err(unknown("table", name)) }
 }
 
+fn trigger(name: &str, program: &Program) -> Result<Allowed, String> {
+    let lower = name.to_lowercase();
+    let is_known = program.schema.triggers.iter().any(|trigger| trigger.name == lower)
+        || program.schema.routines_named(&lower).next().is_some();
+    if is_known { Ok(Allowed::Trigger(lower)) } else { Err(unknown("trigger or SQL function", name)) }
+}
+
 fn column(name: &str, program: &Program) -> Result<Allowed, String> {
     let Some((of, column)) = name.rsplit_once('.') else {
         return Err("has no table\n  fix: write `table.column`".to_owned());
@@ -181,6 +191,7 @@ impl fmt::Display for Subject {
             Self::Table(name) => write!(f, ".allow_table({name:?}, ..)"),
             Self::Read(name) => write!(f, ".allow_read({name:?}, ..)"),
             Self::Write(name) => write!(f, ".allow_write({name:?}, ..)"),
+            Self::Trigger(name) => write!(f, ".allow_trigger({name:?}, ..)"),
             Self::Path(path) => write!(f, ".skip_path(\"{}\", ..)", path.display()),
             Self::NoSchema => write!(f, ".allow_no_schema(..)"),
         }

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 
 use super::bindings::{Arguments, Bindings};
+use crate::schema::Place;
 use crate::source::{FunctionId, ItemPath};
 
 pub(crate) type Names = BTreeSet<String>;
@@ -52,6 +53,8 @@ pub(crate) struct Change {
     pub(crate) kind: Kind,
     /// The table whose change cascades to this one.
     pub(crate) cascade_of: Option<String>,
+    /// The code in the database that makes this change or its cause, such as `trigger count_replies`.
+    pub(crate) made_by: Option<String>,
     /// What all changed rows had in common.
     pub(crate) before: Bindings,
     /// What it writes to them.
@@ -64,6 +67,7 @@ impl Change {
             table: table.to_owned(),
             kind,
             cascade_of: None,
+            made_by: None,
             before: Bindings::new(),
             after: Bindings::new(),
         }
@@ -75,6 +79,11 @@ impl Change {
 pub(crate) enum Doubt {
     /// Fails the test if a cached function reads one of the tables, or if there are none.
     Write { what: String, tables: Names },
+    /// The write fires a trigger that is not understood, which fails the test. `name` is that of the function
+    /// with the problem, or else of the trigger.
+    Trigger { name: String, place: Place, what: String },
+    /// A query of a table whose name is computed. Fails the test if a cached function runs it.
+    ComputedTable,
     /// Is listed if a cached function runs it.
     Read { what: String },
     /// Is always listed.

@@ -7,7 +7,7 @@
 //! | `code/` | finds the strings, calls and manual invalidations in a body |
 //! | `sql/` | turns a string into uses and changes |
 //! | `orm/` | does the same for Diesel and SeaORM |
-//! | `views.rs`, `cascades.rs`, `inherited.rs` | add what the schema implies |
+//! | `views.rs`, `cascades.rs`, `triggers.rs`, `inherited.rs` | add what the schema implies |
 
 pub(crate) mod bindings;
 mod cascades;
@@ -16,6 +16,7 @@ pub(crate) mod effects;
 mod inherited;
 mod orm;
 mod sql;
+mod triggers;
 mod views;
 
 use self::cascades::Cascades;
@@ -30,10 +31,10 @@ pub(crate) fn read(source: &Source, schema: &mut Schema) -> Vec<Effects> {
     orm::read(source, schema, &mut effects);
 
     let views = Views::of(schema);
-    let cascades = Cascades::of(schema);
+    let cascades = Cascades::of(schema, &views);
     for statement in effects.iter_mut().flat_map(|effects| &mut effects.statements) {
         views.add_tables(statement);
-        cascades.add_to(&mut statement.changes);
+        cascades.add_to(statement);
         inherited::add_bindings(&mut statement.changes, schema);
     }
     effects

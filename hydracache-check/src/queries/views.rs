@@ -8,13 +8,16 @@ use crate::schema::Schema;
 
 pub(super) struct Views<'a> {
     schema: &'a Schema,
-    queries: HashMap<&'a str, Reading>,
+    queries: HashMap<&'a str, Vec<Reading>>,
 }
 
 impl<'a> Views<'a> {
     pub(super) fn of(schema: &'a Schema) -> Self {
-        let queries =
-            schema.views.iter().map(|(name, text)| (&**name, sql::read_view(text, schema))).collect();
+        let queries = schema
+            .views
+            .iter()
+            .map(|(name, texts)| (&**name, texts.iter().map(|text| sql::read_view(text, schema)).collect()))
+            .collect();
         Self { schema, queries }
     }
 
@@ -30,16 +33,22 @@ impl<'a> Views<'a> {
     }
 
     /// `open` has the views around this one, because a view may mention itself.
-    fn add_use(&self, outer: Use, statement: &mut Statement, open: &mut Vec<String>) {
-        if let Some(view) = self.queries.get(&*outer.table)
+    fn add_use(&self, mut outer: Use, statement: &mut Statement, open: &mut Vec<String>) {
+        if self.schema.tables.get(&outer.table).is_some_and(|table| table.is_virtual) {
+            outer.columns = all_columns();
+            outer.filters.insert(ALL.to_owned());
+        }
+        if let Some(definitions) = self.queries.get(&*outer.table)
             && !open.contains(&outer.table)
         {
             open.push(outer.table.clone());
-            for at in 0..view.statement.uses.len() {
-                self.add_use(self.use_behind(&outer, view, at), statement, open);
+            for view in definitions {
+                for at in 0..view.statement.uses.len() {
+                    self.add_use(self.use_behind(&outer, view, at), statement, open);
+                }
+                statement.doubts.extend(view.statement.doubts.iter().cloned());
             }
             open.pop();
-            statement.doubts.extend(view.statement.doubts.iter().cloned());
         }
         statement.uses.push(outer);
     }
@@ -59,19 +68,9 @@ impl<'a> Views<'a> {
     }
 
     fn apply_renames(&self, used: &mut Use) {
-        if !self.schema.knows(&used.table)
-            && let Some(new) = self.schema.renamed.get(&used.table)
-        {
-            used.table.clone_from(new);
-        }
-        let Some(table) = self.schema.tables.get(&used.table) else { return };
-        for (old, new) in &table.renamed {
-            for columns in [&mut used.columns, &mut used.filters] {
-                if columns.contains(old) {
-                    columns.insert(new.clone());
-                }
-            }
-        }
+        used.table = self.schema.current_name(&used.table).to_owned();
+        self.schema.add_new_names(&used.table, &mut used.columns);
+        self.schema.add_new_names(&used.table, &mut used.filters);
     }
 
     /// A write to a view changes its main table.
@@ -79,7 +78,7 @@ impl<'a> Views<'a> {
         let mut behind = Statement::default();
         self.add_use(Use { table: change.table, ..Use::default() }, &mut behind, &mut Vec::new());
         let kind = if let Kind::Update(_) = change.kind { Kind::Update(all_columns()) } else { change.kind };
-        Change::new(&behind.uses[0].table, kind)
+        Change { made_by: change.made_by, ..Change::new(&behind.uses[0].table, kind) }
     }
 }
 

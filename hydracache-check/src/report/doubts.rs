@@ -1,6 +1,6 @@
 //! What the check could not compare, and therefore fails the test until it is allowed.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::exceptions::{Allowed, Exceptions};
 use crate::program::Program;
@@ -10,12 +10,27 @@ use crate::source::{FunctionId, Unreadable};
 /// A file, a line and a message, in the order of the report.
 type Finding<'a> = (&'a str, usize, String);
 
+/// The beginnings of the tables that a database or a migration tool creates by itself.
+const BUILT_IN_TABLES: [&str; 8] = [
+    "pg_",
+    "sqlite_",
+    "pragma_",
+    "hydracache_",
+    "_sqlx_migrations",
+    "__diesel_schema_migrations",
+    "seaql_migrations",
+    "refinery_schema_history",
+];
+
 pub(super) fn describe(program: &Program, exceptions: &Exceptions) -> Vec<String> {
     let mut findings = BTreeSet::new();
     findings.extend(program.source.unreadable.iter().chain(&program.schema.unreadable).map(unreadable));
     findings.extend(unlinked_attributes(program, exceptions));
     findings.extend(computed_tags(program, exceptions));
     findings.extend(unknown_writes(program, exceptions));
+    findings.extend(unknown_triggers(program, exceptions));
+    findings.extend(computed_tables(program, exceptions));
+    findings.extend(undefined_tables(program, exceptions));
     let mut lines: Vec<_> =
         findings.into_iter().map(|(file, line, text)| format!("{file}:{line}: {text}")).collect();
 
@@ -102,4 +117,70 @@ fn unknown_writes<'a>(program: &Program<'a>, exceptions: &Exceptions) -> Vec<Fin
         }
     }
     findings
+}
+
+/// One finding for each piece of code, however many writes fire it.
+fn unknown_triggers<'a>(program: &Program<'a>, exceptions: &Exceptions) -> Vec<Finding<'a>> {
+    let mut findings = BTreeMap::new();
+    for (id, effects) in program.effects.iter().enumerate() {
+        for doubt in effects.statements.iter().flat_map(|statement| &statement.doubts) {
+            let Doubt::Trigger { name, place, what } = doubt else { continue };
+            if findings.contains_key(name)
+                || exceptions.allows(&Allowed::Trigger(name.clone()))
+                || exceptions.allows(&Allowed::Write(id))
+            {
+                continue;
+            }
+            let text = format!(
+                "`{}` runs `{name}` in the database, which is not understood: {what}\n  \
+                 fix: check yourself that its changes are invalidated, and add `.allow_trigger({name:?}, \"why\")`",
+                program.names.shortest(id)
+            );
+            findings.insert(name, (&*place.file, place.line, text));
+        }
+    }
+    findings.into_values().collect()
+}
+
+fn computed_tables<'a>(program: &Program<'a>, exceptions: &Exceptions) -> Vec<Finding<'a>> {
+    let mut findings = Vec::new();
+    for (&id, read) in &program.reads {
+        for &function in &read.body {
+            for statement in &program.effects[function].statements {
+                if statement.doubts.contains(&Doubt::ComputedTable) && !exceptions.allows(&Allowed::Read(id))
+                {
+                    let name = program.names.shortest(id);
+                    let text = format!(
+                        "`{name}` reads a table whose name is computed, so no write was compared with that query\n  \
+                         fix: write one query for each table, or add `.allow_read({name:?}, \"why\")`"
+                    );
+                    findings.push((program.file_of(function), statement.line, text));
+                }
+            }
+        }
+    }
+    findings
+}
+
+/// A table that the schema lacks may be a view, or have a cascade. Without any schema, one finding says so.
+fn undefined_tables<'a>(program: &Program<'a>, exceptions: &Exceptions) -> Vec<Finding<'a>> {
+    let mut findings = BTreeMap::new();
+    for (&id, read) in program.reads.iter().filter(|_| program.schema.knows_cascades) {
+        for table in read.uses.iter().map(|used| &used.table) {
+            let is_built_in = table == "dual" || BUILT_IN_TABLES.iter().any(|start| table.starts_with(start));
+            if is_built_in || program.schema.defines(table) || findings.contains_key(table) {
+                continue;
+            }
+            let allowing = [Allowed::NoSchema, Allowed::Table(table.clone()), Allowed::Read(id)];
+            if !allowing.iter().any(|allowed| exceptions.allows(allowed)) {
+                let text = format!(
+                    "`{}` reads `{table}`, but no `CREATE` for it was found, so its cascades and triggers are unknown\n  \
+                     fix: save its definition as an `.sql` file next to the source, or add `.allow_no_schema(\"why\")`",
+                    program.names.shortest(id)
+                );
+                findings.insert(table, at_function(program, id, text));
+            }
+        }
+    }
+    findings.into_values().collect()
 }

@@ -49,7 +49,7 @@ fn headline(program: &Program, gap: &Gap) -> String {
     )
 }
 
-fn action(Change { table, kind, cascade_of, .. }: &Change) -> String {
+fn action(Change { table, kind, cascade_of, made_by, .. }: &Change) -> String {
     let action = match kind {
         Kind::Insert => format!("inserts into `{table}`"),
         Kind::Delete => format!("deletes from `{table}`"),
@@ -58,9 +58,10 @@ fn action(Change { table, kind, cascade_of, .. }: &Change) -> String {
             format!("updates {}", join(set.iter().map(|column| format!("`{table}.{column}`")), ", "))
         }
     };
-    match cascade_of {
-        Some(parent) => format!("{action} (a cascade from `{parent}`)"),
-        None => action,
+    match (made_by, cascade_of) {
+        (Some(code), _) => format!("{action} (through the {code})"),
+        (None, Some(parent)) => format!("{action} (a cascade from `{parent}`)"),
+        (None, None) => action,
     }
 }
 

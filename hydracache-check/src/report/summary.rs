@@ -80,10 +80,15 @@ fn not_understood(program: &Program, in_reads: &BTreeSet<FunctionId>) -> BTreeSe
     }
     for (id, effects) in program.effects.iter().enumerate() {
         for doubt in effects.statements.iter().flat_map(|statement| &statement.doubts) {
-            let (Doubt::Read { what } | Doubt::Write { what, .. } | Doubt::Listed { what }) = doubt;
-            if in_reads.contains(&id) || !matches!(doubt, Doubt::Read { .. }) {
-                items.insert(format!("{} ({what})", program.names.shortest(id)));
-            }
+            let function = || program.names.shortest(id);
+            items.insert(match doubt {
+                Doubt::Read { .. } | Doubt::ComputedTable if !in_reads.contains(&id) => continue,
+                Doubt::ComputedTable => format!("{} (a table's name is computed)", function()),
+                Doubt::Trigger { name, what, .. } => format!("{name} ({what})"),
+                Doubt::Read { what } | Doubt::Write { what, .. } | Doubt::Listed { what } => {
+                    format!("{} ({what})", function())
+                }
+            });
         }
     }
     items

@@ -30,8 +30,8 @@ fn facts(statement: &Statement) -> Vec<String> {
     }
     for doubt in &statement.doubts {
         facts.push(String::from(match doubt {
-            Doubt::Write { .. } => "unknown write",
-            Doubt::Read { .. } => "unknown read",
+            Doubt::Write { .. } | Doubt::Trigger { .. } => "unknown write",
+            Doubt::Read { .. } | Doubt::ComputedTable => "unknown read",
             Doubt::Listed { .. } => "listed",
         }));
     }

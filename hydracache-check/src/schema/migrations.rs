@@ -1,34 +1,42 @@
 //! Finds the scripts that define the schema, and applies them in the order of their versions.
 
+use std::collections::HashSet;
+
 use syn::visit::Visit;
 
 use super::Schema;
 use crate::source::{Layout, Source, Unreadable, line_of, read_text, strings_in};
-use crate::tokens;
 
-/// The comments that begin the down part of a script, for dbmate, goose and sql-migrate.
-const DOWN_MARKERS: [&str; 3] = ["-- migrate:down", "-- +goose down", "-- +migrate down"];
+/// The comments that begin the down part of a script, without their signs and spaces: those of dbmate, goose,
+/// sql-migrate, tern, MyBatis, Play, node-pg-migrate and node-sqlite.
+const DOWN_MARKERS: [&str; 7] =
+    ["migratedown", "goosedown", "createabovedropbelow", "undo", "downs", "downmigration", "down"];
+const UP_MARKERS: [&str; 5] = ["migrateup", "gooseup", "ups", "upmigration", "up"];
+
+/// The names of files and directories that undo a migration.
+const DOWN_NAMES: [&str; 4] = ["down", "undo", "revert", "rollback"];
 
 /// An SQL file, or a string in the Rust code.
-struct Script<'a> {
-    file: &'a str,
-    line: usize,
-    text: String,
+pub(super) struct Script<'a> {
+    pub(super) file: &'a str,
+    pub(super) line: usize,
+    pub(super) text: String,
     /// A string that is not understood may be a message or a fragment.
-    is_string: bool,
+    pub(super) is_string: bool,
 }
 
 impl Schema {
     pub(crate) fn read(layout: &Layout, source: &Source) -> Self {
         let mut schema = Self::default();
         let mut scripts = Vec::new();
-        for file in layout.sql_files.iter().filter(|file| !is_down(&file.shown)) {
+        let paths = layout.sql_files.iter().map(|file| &*file.shown).collect();
+        for file in layout.sql_files.iter().filter(|file| !is_down(&file.shown, &paths)) {
             match read_text(&file.path) {
                 Ok(text) => {
                     scripts.push(Script {
                         file: &file.shown,
                         line: 1,
-                        text: up_part(text),
+                        text: up_part(&text),
                         is_string: false,
                     });
                 }
@@ -42,44 +50,59 @@ impl Schema {
         scripts.sort_by_cached_key(|script| {
             (script.file.split('/').map(version).collect::<Vec<_>>(), script.line)
         });
+        let mut highest_rank = 0;
         for script in &scripts {
+            let rank = rank(script.file);
+            schema.only_adds = rank < highest_rank;
             schema.apply_script(script);
+            if schema.knows_cascades {
+                highest_rank = highest_rank.max(rank);
+            }
         }
+        schema.only_adds = false;
         schema
     }
+}
 
-    fn apply_script(&mut self, script: &Script) {
-        for statement in tokens::statements(&script.text) {
-            let text = &script.text[statement.range.clone()];
-            if statement.is_balanced() && self.apply(&statement.words(), text).is_some() {
-                continue;
-            }
-            let place = Unreadable {
-                file: script.file.to_owned(),
-                line: script.line + script.text[..statement.range.start].matches('\n').count(),
-                what: "this statement does not parse".to_owned(),
-            };
-            let text = text.to_lowercase();
-            if text.contains("references") && (!script.is_string || text.contains("table")) {
-                self.unreadable.push(place);
-            } else if !script.is_string {
-                self.not_understood.push(place);
-            }
+/// How many signs of a migration a path has. A dump or a seed has fewer, and may be older than the migrations
+/// that sort before it.
+fn rank(path: &str) -> u8 {
+    let has_version = path.rsplit('/').take(2).any(|name| version(name).0.is_some());
+    u8::from(has_version) + u8::from(path.to_lowercase().contains("migrat"))
+}
+
+fn is_down(path: &str, paths: &HashSet<&str>) -> bool {
+    let (directory, name) = path.split_at(path.rfind('/').map_or(0, |slash| slash + 1));
+    let labels = [directory.rsplit('/').nth(1), name.rsplit('.').nth(1)];
+    let is_labelled = labels.iter().flatten().any(|label| DOWN_NAMES.contains(&&*label.to_lowercase()));
+    // Without its counterpart, `5_scale_down.sql` is a migration. So is `U2__a.sql`, which only Flyway undoes.
+    let counterpart = match name.strip_suffix("down.sql") {
+        Some(start) => Some(format!("{directory}{start}up.sql")),
+        None => name.strip_prefix('U').map(|rest| format!("{directory}V{rest}")),
+    };
+    is_labelled || counterpart.is_some_and(|up| paths.contains(&*up))
+}
+
+/// The script with empty lines in place of its down part, so that the others keep their numbers.
+fn up_part(script: &str) -> String {
+    let mut up = String::new();
+    let mut is_down = false;
+    for line in script.lines() {
+        if line.trim_start().starts_with(['-', '#']) {
+            let marker = marker(line);
+            is_down = DOWN_MARKERS.contains(&&*marker) || (is_down && !UP_MARKERS.contains(&&*marker));
         }
+        up.push_str(if is_down { "" } else { line });
+        up.push('\n');
     }
+    up
 }
 
-fn is_down(path: &str) -> bool {
-    let path = path.to_lowercase();
-    path.rsplit(['/', '.']).nth(1) == Some("down")
-}
-
-fn up_part(mut script: String) -> String {
-    let lower = script.to_ascii_lowercase();
-    if let Some(down) = DOWN_MARKERS.iter().find_map(|marker| lower.find(marker)) {
-        script.truncate(down);
-    }
-    script
+/// The letters of a comment. dbmate and sql-migrate allow an option after the marker.
+fn marker(comment: &str) -> String {
+    let letters = comment.to_lowercase().replace(|sign: char| !sign.is_alphabetic(), "");
+    let option = letters.find("notransaction").or_else(|| letters.find("transaction"));
+    letters[..option.unwrap_or(letters.len())].to_owned()
 }
 
 /// Sorts `2_a` before `10_b`. refinery writes `V2__a` or `U2__a`, and Diesel `2024-01-31-120000_a`.

@@ -1,18 +1,22 @@
-//! Step 2: primary keys, foreign keys and views, from the migrations.
+//! Step 2: keys, views and triggers, from the migrations.
 //!
-//! `migrations.rs` finds the scripts and orders them, `statements.rs` applies each statement, and `table.rs`
-//! reads columns and constraints.
+//! `migrations.rs` finds the scripts and orders them, `scripts.rs` finds what each one runs, and
+//! `statements.rs` applies one statement. `table.rs` reads columns and constraints, and `routines.rs` triggers
+//! and functions.
 //!
 //! They match tokens, and skip the clauses that they do not need. With `sqlparser`, one vendor's clause in a
 //! `CREATE TABLE` would hide all of that table's cascades.
 
 mod migrations;
+mod routines;
+mod scripts;
 mod statements;
 mod table;
 mod types;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+pub(crate) use routines::{Code, Routine, Trigger};
 pub(crate) use table::{Action, Reference, Table};
 pub(crate) use types::ColumnType;
 
@@ -21,17 +25,28 @@ use crate::source::Unreadable;
 #[derive(Default)]
 pub(crate) struct Schema {
     pub(crate) tables: BTreeMap<String, Table>,
-    /// The `CREATE VIEW` statement of each view.
-    pub(crate) views: BTreeMap<String, String>,
+    /// The `CREATE VIEW` statements of each view. There are several if it is unknown which one is current.
+    pub(crate) views: BTreeMap<String, Vec<String>>,
+    pub(crate) triggers: Vec<Trigger>,
+    routines: BTreeMap<String, Vec<Routine>>,
     /// The new name of each renamed table. A view still has the old one in its text.
     pub(crate) renamed: BTreeMap<String, String>,
     pub(crate) knows_cascades: bool,
-    /// Triggers and other code in the database, such as `trigger count_replies`.
+    /// The functions and procedures, such as `function rank`. What they read is unknown.
     pub(crate) not_followed: BTreeSet<String>,
-    /// Scripts and statements that may hide a cascade.
+    /// Scripts and statements that may hide a cascade or a trigger.
     pub(crate) unreadable: Vec<Unreadable>,
     /// Other statements that do not parse.
     pub(crate) not_understood: Vec<Unreadable>,
+    /// The current script may be older than the earlier ones, so it must not remove what they have defined.
+    only_adds: bool,
+}
+
+/// Where a statement of the schema is.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Place {
+    pub(crate) file: String,
+    pub(crate) line: usize,
 }
 
 impl Schema {
@@ -43,6 +58,49 @@ impl Schema {
         match &table.key[..] {
             [key] if !is_foreign => Some(key),
             _ => None,
+        }
+    }
+
+    /// Whether a column of `other` refers to the key of `table`. The row with that key then exists first, so an
+    /// insert into `table` cannot change a join of the two.
+    pub(crate) fn is_referred_to(&self, table: &str, other: &str, column: &str) -> bool {
+        let Some(key) = self.key_of(table) else { return false };
+        let Some(other) = self.tables.get(other) else { return true };
+        let mut references = other.references.iter().filter(|own| own.columns == [column]).peekable();
+        if references.peek().is_some() {
+            // The column may refer to a side table of `table`.
+            let mut parents = references.map(|reference| &*reference.parent);
+            return parents.any(|parent| parent == table || self.is_side_table(parent, table));
+        }
+        // Without a foreign key, only the names tell. Nobody knows a generated id before its row exists, unlike
+        // a postcode. And of two joined primary keys, one belongs to a side table whose rows come later.
+        if other.key == [column] { key == "id" && column != "id" } else { key.ends_with("id") }
+    }
+
+    fn is_side_table(&self, side: &str, of: &str) -> bool {
+        let Some(side) = self.tables.get(side) else { return false };
+        side.references.iter().any(|reference| reference.columns == side.key && reference.parent == of)
+    }
+
+    /// Whether the schema has the `CREATE` statement of this table or view.
+    pub(crate) fn defines(&self, name: &str) -> bool {
+        self.views.contains_key(name) || self.tables.get(name).is_some_and(|table| !table.is_undefined)
+    }
+
+    /// The name that a table has now. The text of a view or a trigger may have an earlier one.
+    pub(crate) fn current_name<'a>(&'a self, table: &'a str) -> &'a str {
+        match self.renamed.get(table) {
+            Some(new) if !self.knows(table) => new,
+            _ => table,
+        }
+    }
+
+    /// Adds the later names of each column, for the same reason.
+    pub(crate) fn add_new_names(&self, table: &str, columns: &mut BTreeSet<String>) {
+        for (old, new) in self.tables.get(table).into_iter().flat_map(|table| &table.renamed) {
+            if columns.contains(old) {
+                columns.insert(new.clone());
+            }
         }
     }
 

@@ -1,52 +1,60 @@
 //! Applies one statement of a migration to the schema.
 
+use super::scripts::Definition;
 use super::{Reference, Schema, Table};
-use crate::tokens::{self, HOLE, after, list, split_name};
+use crate::tokens::{HOLE, after, list, position_of_kind, split_name};
 
 /// The first words of statements that change no key and no view.
-const OTHER_STATEMENTS: &str = "( \\ analyze attach begin call cluster comment commit copy delete delimiter end \
-    explain grant insert lock merge notify pragma refresh reindex release replace reset revoke rollback \
-    savepoint select set start truncate unlock update use vacuum values with";
+const OTHER_STATEMENTS: &str = "( analyze attach begin call cluster comment commit copy delete end explain \
+    grant insert lock merge notify pragma refresh reindex release replace reset revoke rollback savepoint \
+    select set start truncate unlock update use vacuum values with";
 
 const OBJECTS: [&str; 6] = ["table", "view", "trigger", "rule", "function", "procedure"];
 
 impl Schema {
-    /// Applies the statements that it understands.
-    pub(crate) fn apply_sql(&mut self, sql: &str) {
-        for statement in tokens::statements(sql).iter().filter(|statement| statement.is_balanced()) {
-            self.apply(&statement.words(), &sql[statement.range.clone()]);
-        }
-    }
-
-    /// Returns `None` if the statement is not understood.
-    pub(super) fn apply(&mut self, words: &[&str], text: &str) -> Option<()> {
+    /// `words` is the statement, or its end. Returns `None` if it is not understood.
+    pub(super) fn apply(&mut self, statement: &Definition, words: &[&str]) -> Option<()> {
         match words {
-            ["create" | "alter" | "drop", ..] => return self.apply_to_object(words, text),
+            ["drop", ..] if self.only_adds => {}
+            ["create" | "alter" | "drop", ..] => return self.apply_to_object(statement, words),
             ["rename", "table", pairs @ ..] => {
                 for pair in list(pairs) {
                     self.rename(split_name(pair)?.0, pair.last()?);
                 }
             }
-            ["do", ..] => return self.apply_block(text),
             [first, ..] if OTHER_STATEMENTS.split(' ').any(|other| other == *first) => {}
             _ => return None,
         }
         Some(())
     }
 
-    fn apply_to_object(&mut self, words: &[&str], text: &str) -> Option<()> {
-        let mut head = words.iter().take_while(|word| !matches!(**word, "(" | "on" | "for" | "as" | "add"));
-        let Some(at) = head.position(|word| OBJECTS.contains(word)) else {
+    fn apply_to_object(&mut self, statement: &Definition, words: &[&str]) -> Option<()> {
+        let Some(at) = position_of_kind(words, &OBJECTS) else {
             // An index, a type or a role has no foreign key.
             return if words.contains(&"references") && words.contains(&"(") { None } else { Some(()) };
         };
         let (name, rest) = split_name(&words[at + 1..])?;
         match (words[0], words[at]) {
+            // An event trigger fires for changes of the schema, not of rows.
+            (_, "trigger") if words[at - 1] == "event" => {}
+            ("create", kind @ ("trigger" | "rule")) => self.create_trigger(statement, kind, name, rest)?,
             _ if name == HOLE => return None,
             ("create", "table") => self.create_table(name, rest)?,
+            // A materialized view changes only when it is refreshed, like a table.
+            ("create", "view") if words[at - 1] == "materialized" => self.create_table(name, &["as"])?,
+            ("create" | "alter", "view") if words[0] == "create" || matches!(rest, ["as" | "(", ..]) => {
+                after(rest, &["as"])?;
+                self.create_view(name, format!("create {}", statement.text_of(&words[at..])));
+            }
+            ("create", kind) => self.create_routine(statement, kind, name, rest)?,
             ("alter", "table" | "view") => {
                 for operation in list(rest) {
                     self.alter(name, operation)?;
+                }
+            }
+            ("alter", "function" | "procedure") => {
+                if let [.., "rename", "to", new] = rest {
+                    self.rename_routine(name, new);
                 }
             }
             ("drop", "table") => {
@@ -54,33 +62,19 @@ impl Schema {
                     table.is_dropped = true;
                 }
             }
-            // A materialized view changes only when it is refreshed, like a table.
-            ("create", "view") if words[at - 1] == "materialized" => self.create_table(name, &["as"])?,
-            ("create", "view") => {
-                after(rest, &["as"])?;
-                self.views.insert(name.to_owned(), text.to_owned());
-            }
-            ("create", object) if rest.len() > 3 && after(rest, &["returns", "trigger"]).is_none() => {
-                self.not_followed.insert(format!("{object} {name}"));
-            }
-            ("drop", object) => {
-                self.not_followed.remove(&format!("{object} {name}"));
-            }
+            ("drop", "trigger" | "rule") => self.drop_trigger(name, rest),
+            ("drop", kind @ ("function" | "procedure")) => self.drop_routine(kind, name, rest),
             _ => {}
         }
         Some(())
     }
 
-    /// PostgreSQL's `DO $$ .. $$` often adds a constraint under a condition.
-    fn apply_block(&mut self, text: &str) -> Option<()> {
-        let body = text.splitn(3, '$').nth(2)?;
-        for statement in tokens::statements(body) {
-            let words = statement.words();
-            if let Some(at) = words.iter().position(|word| matches!(*word, "create" | "alter")) {
-                self.apply_to_object(&words[at..], &body[statement.range.clone()])?;
-            }
+    fn create_view(&mut self, name: &str, text: String) {
+        let definitions = self.views.entry(name.to_owned()).or_default();
+        if !self.only_adds {
+            definitions.clear();
         }
-        Some(())
+        definitions.push(text);
     }
 
     /// A second definition adds to the first, because a program may have migrations for two databases.
@@ -90,16 +84,43 @@ impl Schema {
             ["as" | "using" | "like" | "partition" | "select" | "of", ..] => Vec::new(),
             _ => return None,
         };
-        self.views.remove(name);
-        let table = self.tables.entry(name.to_owned()).or_default();
-        if table.is_dropped {
-            *table = Table::default();
+        if !self.only_adds {
+            self.views.remove(name);
         }
+        self.forget_if_dropped(name);
+        let table = self.tables.entry(name.to_owned()).or_default();
+        table.is_undefined = false;
+        table.is_virtual = rest[0] == "using";
+        let partition_key = after(rest, &["partition", "by"]).unwrap_or_default();
+        table.partition_key.extend(partition_key.iter().map(ToString::to_string));
         for element in elements {
             table.add(name, element)?;
         }
+        let parents = after(rest, &["partition", "of"]).or_else(|| after(rest, &["inherits", "("]));
+        for parent in list(parents.unwrap_or_default()).into_iter().filter_map(split_name) {
+            self.inherit(name, parent.0);
+        }
         self.knows_cascades = true;
         Some(())
+    }
+
+    fn forget_if_dropped(&mut self, name: &str) {
+        if self.tables.get(name).is_some_and(|table| table.is_dropped) {
+            self.tables.remove(name);
+            self.triggers.retain(|trigger| trigger.table != name);
+        }
+    }
+
+    /// `ALTER TABLE` does not tell which keys a table has had before.
+    fn altered(&mut self, name: &str) -> &mut Table {
+        self.tables.entry(name.to_owned()).or_insert_with(|| Table { is_undefined: true, ..Table::default() })
+    }
+
+    fn inherit(&mut self, child: &str, parent: &str) {
+        let generated = self.tables.get(parent).map(|parent| parent.generated.clone()).unwrap_or_default();
+        let child = self.altered(child);
+        child.parents.insert(parent.to_owned());
+        child.generated.extend(generated);
     }
 
     fn alter(&mut self, name: &str, operation: &[&str]) -> Option<()> {
@@ -108,12 +129,30 @@ impl Schema {
         }
         match operation {
             ["rename", "to" | "as", .., new] | ["rename", new] => self.rename(name, new),
-            ["rename", "column", old, "to", new]
-            | ["rename", old, "to", new]
-            | ["change", "column", old, new, ..]
-            | ["change", old, new, ..] => self.rename_column(name, old, new),
+            ["rename", "column", old, "to", new] | ["rename", old, "to", new] => {
+                self.rename_column(name, old, new);
+            }
+            ["rename", "constraint", old, "to", new] => self.altered(name).rename_constraint(old, new),
+            ["change", "column", old, element @ ..] | ["change", old, element @ ..] => {
+                self.rename_column(name, old, element.first()?);
+                self.altered(name).redefine(name, element)?;
+            }
+            ["modify", "column", element @ ..] | ["modify", element @ ..] => {
+                self.altered(name).redefine(name, element)?;
+            }
+            ["alter", "column", element @ ..] | ["alter", element @ ..]
+                if element.contains(&"expression") =>
+            {
+                self.altered(name).add(name, element)?;
+            }
             ["add", "column", element @ ..] | ["add", element @ ..] => {
-                self.tables.entry(name.to_owned()).or_default().add(name, element)?;
+                self.altered(name).add_later(name, element)?;
+            }
+            ["attach", "partition", child @ ..] => self.inherit(split_name(child)?.0, name),
+            ["inherit", parent @ ..] => self.inherit(name, split_name(parent)?.0),
+            ["drop" | "detach", ..] if self.only_adds => {}
+            ["detach", "partition", child @ ..] => {
+                self.altered(split_name(child)?.0).parents.remove(name);
             }
             ["drop", part @ ..] => {
                 if let Some(table) = self.tables.get_mut(name) {
@@ -127,6 +166,10 @@ impl Schema {
     }
 
     fn rename(&mut self, old: &str, new: &str) {
+        self.forget_if_dropped(new);
+        for trigger in self.triggers.iter_mut().filter(|trigger| trigger.table == old) {
+            new.clone_into(&mut trigger.table);
+        }
         if let Some(table) = self.tables.remove(old) {
             self.tables.insert(new.to_owned(), table);
         }
@@ -143,6 +186,9 @@ impl Schema {
             let to_new: Vec<_> =
                 to_old.map(|to_old| Reference { parent: new.to_owned(), ..to_old.clone() }).collect();
             table.references.extend(to_new);
+            if table.parents.remove(old) {
+                table.parents.insert(new.to_owned());
+            }
         }
     }
 

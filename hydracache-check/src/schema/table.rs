@@ -20,10 +20,22 @@ pub(crate) struct Table {
     /// A dropped table stays until it is created again. Otherwise a script that resets a developer's
     /// database would hide all cascades.
     pub(crate) is_dropped: bool,
+    /// Something mentions the table, but nothing creates it. So its cascades and triggers are unknown.
+    pub(crate) is_undefined: bool,
+    /// A virtual table of SQLite, such as a full-text index. A search uses columns that it does not name.
+    pub(crate) is_virtual: bool,
+    /// The tables that contain its rows too, because it is their partition or inherits from them.
+    pub(crate) parents: BTreeSet<String>,
+    /// The words after its `PARTITION BY`.
+    pub(crate) partition_key: BTreeSet<String>,
+    /// The unique columns with SQLite's `ON CONFLICT REPLACE`. Writing one may delete another row.
+    pub(crate) replacing: BTreeSet<String>,
+    /// MySQL calls an unnamed foreign key `<table>_ibfk_<number>`. This has our name for each number.
+    pub(crate) numbered_keys: BTreeMap<usize, String>,
 }
 
 /// A foreign key.
-#[derive(Clone, Default)]
+#[derive(Clone, Default, PartialEq)]
 pub(crate) struct Reference {
     pub(crate) name: Option<String>,
     pub(crate) columns: Vec<String>,
@@ -63,13 +75,21 @@ impl Table {
         for at in 0..element.len() {
             match &element[at..] {
                 ["constraint", given, ..] => name = Some((*given).to_owned()),
-                ["primary", "key", "(", key @ ..] => self.key = names(key),
+                ["primary", "key", "(", key @ ..] => {
+                    columns = names(key);
+                    self.key.clone_from(&columns);
+                }
                 ["primary", "key", ..] => self.key.clone_from(&columns),
-                ["on", "update", "current_timestamp" | "now", ..] => self.timestamps.extend(columns.clone()),
+                ["unique", "(", key @ ..] => columns = names(key),
+                ["on", "conflict", "replace", ..] if !element[..at].ends_with(&["null"]) => {
+                    self.replacing.extend(columns.clone());
+                }
+                ["on", "update", "current_timestamp" | "now" | "localtime" | "localtimestamp", ..] => {
+                    self.timestamps.extend(columns.clone());
+                }
                 ["foreign", "key", rest @ ..] => columns = names(after(rest, &["("])?),
                 ["references", target @ ..] if at > 0 => {
-                    // This is the name that PostgreSQL chooses.
-                    let name = name.take().unwrap_or_else(|| format!("{table}_{}_fkey", columns.join("_")));
+                    let name = self.name_key(table, name.take(), &columns);
                     self.references.push(reference(name, columns.clone(), target)?);
                 }
                 _ => {}
@@ -78,12 +98,61 @@ impl Table {
         Some(())
     }
 
+    /// An unnamed foreign key gets the name that PostgreSQL chooses, and the number that MySQL does.
+    fn name_key(&mut self, table: &str, given: Option<String>, columns: &[String]) -> String {
+        if let Some(name) = given {
+            self.numbered_keys.extend(number_of_key(&name).map(|number| (number, name.clone())));
+            return name;
+        }
+        let name = format!("{table}_{}_fkey", columns.join("_"));
+        // A second `CREATE TABLE` repeats the keys of the first.
+        if self.numbered_keys.values().all(|known| *known != name) {
+            self.number_key(&name);
+        }
+        name
+    }
+
+    fn number_key(&mut self, name: &str) {
+        let highest = self.numbered_keys.keys().last().unwrap_or(&0);
+        self.numbered_keys.insert(highest.saturating_add(1), name.to_owned());
+    }
+
+    /// Applies what follows `ADD`. A second key of the same columns needs its own name, or dropping the first
+    /// would drop both.
+    pub(super) fn add_later(&mut self, table: &str, element: &[&str]) -> Option<()> {
+        let known = self.references.len();
+        self.add(table, element)?;
+        if let (old, [new]) = self.references.split_at_mut(known)
+            && !element.contains(&"constraint")
+            && old.iter().any(|old| old.name == new.name && old != new)
+        {
+            let name = format!("{}1", new.name.as_deref()?);
+            new.name = Some(name.clone());
+            self.number_key(&name);
+        }
+        Some(())
+    }
+
+    /// Applies MySQL's `MODIFY`, which replaces all options of a column.
+    pub(super) fn redefine(&mut self, table: &str, element: &[&str]) -> Option<()> {
+        self.timestamps.remove(split_name(element)?.0);
+        self.add(table, element)
+    }
+
+    pub(super) fn rename_constraint(&mut self, old: &str, new: &str) {
+        for reference in self.references.iter_mut().filter(|own| own.name.as_deref() == Some(old)) {
+            reference.name = Some(new.to_owned());
+        }
+    }
+
     /// Applies what follows `DROP` in `ALTER TABLE`.
     pub(super) fn remove(&mut self, part: &[&str]) -> Option<()> {
         match part {
             ["primary", "key", ..] => self.key.clear(),
             ["constraint", name @ ..] | ["foreign", "key", name @ ..] => {
                 let (name, _) = split_name(name)?;
+                let numbered = number_of_key(name).and_then(|number| self.numbered_keys.remove(&number));
+                let name = numbered.as_deref().unwrap_or(name);
                 self.references.retain(|reference| reference.name.as_deref() != Some(name));
             }
             ["column", name @ ..] | name => {
@@ -96,7 +165,9 @@ impl Table {
     }
 
     pub(super) fn rename_column(&mut self, old: &str, new: &str) {
-        for columns in self.generated.values_mut().chain([&mut self.columns, &mut self.timestamps]) {
+        for columns in
+            self.generated.values_mut().chain([&mut self.columns, &mut self.timestamps, &mut self.replacing])
+        {
             if columns.remove(old) {
                 columns.insert(new.to_owned());
             }
@@ -107,6 +178,10 @@ impl Table {
         }
         self.renamed.push((old.to_owned(), new.to_owned()));
     }
+}
+
+fn number_of_key(name: &str) -> Option<usize> {
+    name.rsplit_once("_ibfk_")?.1.parse().ok()
 }
 
 fn reference(name: String, columns: Vec<String>, target: &[&str]) -> Option<Reference> {

@@ -12,5 +12,7 @@ mod programs;
 mod project;
 mod rules;
 mod schema;
+mod scripts;
 mod statements;
 mod tasks;
+mod triggers;

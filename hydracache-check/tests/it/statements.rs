@@ -1,6 +1,7 @@
 //! The tables and columns in a function's strings.
 
-use crate::project::{Project, assert_cases};
+use crate::project::{Project, assert_cases, assert_contains, failures};
+use crate::schema::{facts, reading};
 
 fn of_body(body: &str) -> String {
     Project::of(&[
@@ -26,6 +27,10 @@ fn a_query_uses_the_columns_that_it_mentions() {
         ("with c as (select x from a) select * from c", "reads a, reads a.x"),
         ("select x from a union select z from b", "reads a, reads a.x, reads b, reads b.z"),
         ("select json_agg(t.*) from a t", "reads a, reads a.*"),
+        ("select user from a where id = $1", "reads a, reads a.id, reads a.user"),
+        ("select user.x from a user where id = $1", "reads a, reads a.id, reads a.x"),
+        ("select 1 from a where match (x, a.y) against (?)", "reads a, reads a.x, reads a.y"),
+        ("select x from only a", "reads a, reads a.x"),
         ("select 1 from (a natural join b)", "reads a, reads a.*, reads b, reads b.*"),
     ];
     assert_cases(&cases, of_sql);
@@ -43,6 +48,12 @@ fn the_writes_of_each_database_are_understood() {
         ("delete from a using b where a_id = id", "deletes a"),
         ("merge into a using b on id = a_id when matched then delete", "deletes a"),
         ("truncate a cascade", "deletes a, deletes b"),
+        ("update ignore a set x = 1", "updates a.x"),
+        ("update only a set x = 1", "updates a.x"),
+        ("update low_priority ignore a t set x = 1", "listed, updates a.*"),
+        ("delete from only b", "deletes b"),
+        ("delete quick ignore from b", "deletes b, listed"),
+        ("insert low_priority ignore into a values ({})", "inserts a"),
         ("copy a (x) from stdin", "inserts a"),
         ("begin; delete from b; update a set x = ';--'; commit", "deletes b, updates a.x"),
         ("call tidy()", "listed"),
@@ -98,7 +109,7 @@ fn a_fragment_has_all_columns_of_its_tables() {
             "reads a, reads a.*, reads b, reads b.*",
         ),
         (r#"query(format!("with c as ({c}) delete from b"))"#, "deletes b"),
-        (r#"query(format!("delete from {table}"))"#, "listed"),
+        (r#"query(format!("delete from {table}"))"#, "unknown write"),
         (r#"query(format!("select x from {table}"))"#, "unknown read"),
     ];
     assert_cases(&cases, of_body);
@@ -127,4 +138,50 @@ fn a_statement_in_several_strings_is_joined_or_listed() {
         (r#"query(&format!("{sql} order by y"))"#, "unknown read"),
     ];
     assert_cases(&cases, of_body);
+}
+
+#[test]
+fn a_table_may_be_named_like_a_keyword() {
+    let cases = [
+        (r#"select {} from "order" order by 1"#, "reads order, reads order.*"),
+        ("select {} from a, app.`group` limit 1", "reads a, reads a.*, reads group, reads group.*"),
+        ("select {} from (a join `order`)", "reads a, reads a.*, reads order, reads order.*"),
+    ];
+    assert_cases(&cases, of_sql);
+}
+
+#[test]
+fn a_computed_name_means_each_table_that_it_matches() {
+    let migration =
+        "create table kiln_logs (x int); create table oven_logs (x int); create table logs_2 (x int)";
+    let cases = [
+        ("insert into {}_logs values (1)", "inserts kiln_logs, inserts oven_logs"),
+        (r#"update app."{kind}_LOGS" set x = 1"#, "updates kiln_logs.x, updates oven_logs.x"),
+        ("delete from logs_{}", "deletes logs_2"),
+        ("delete from k{}_{}", "deletes kiln_logs"),
+        ("select 1 from {}_logs join logs{} on true", "reads kiln_logs, reads logs_2, reads oven_logs"),
+        ("delete from a{}", "deletes a"),
+        ("delete from tenant_{}.a", "deletes a"),
+        ("delete from {}_notes where x = 1", "unknown write"),
+        ("truncate {}", "unknown write"),
+        ("update {} set x = 1", "unknown write"),
+        ("select 1 from notes{}", "unknown read"),
+        ("Update {} {}", "listed"),
+        ("delete from {} failed: {}", "listed"),
+    ];
+    assert_cases(&cases, |sql| facts(migration, sql));
+}
+
+#[test]
+fn a_computed_table_fails_until_it_is_allowed() {
+    let (_project, check) = reading("select 1 from {table}");
+    assert_contains(
+        &failures(check.clone()),
+        "app/lib.rs:1: `playlist` reads a table whose name is computed",
+    );
+    check.allow_read("playlist", "why").run();
+
+    let project = Project::with_code(r#"fn f() { query(format!("delete from {log} where old")); }"#);
+    assert_contains(&failures(project.with_club()), "app/lib.rs:1: `f` has a write that is not understood");
+    project.with_club().allow_write("f", "why").run();
 }

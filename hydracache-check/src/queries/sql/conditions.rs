@@ -6,7 +6,7 @@ use sqlparser::ast::{
     BinaryOperator, Expr, InTarget, JoinConstraint, JoinOperator, Value, visit_expressions,
 };
 
-use super::{lower, unqualified};
+use super::{lower, qualifier, unqualified};
 
 #[derive(Clone)]
 pub(super) struct Column {
@@ -35,10 +35,16 @@ pub(super) fn column(expr: &Expr) -> Option<Column> {
     }
 }
 
+/// The columns that an expression mentions itself, and not through its operands.
+pub(super) fn own_columns(expr: &Expr) -> Vec<Column> {
+    let Expr::MatchAgainst { columns, .. } = expr else { return Vec::from_iter(column(expr)) };
+    columns.iter().map(|name| Column { qualifier: qualifier(name), name: unqualified(name) }).collect()
+}
+
 pub(super) fn columns_in(condition: &Expr) -> Vec<Column> {
     let mut columns = Vec::new();
     let _ = visit_expressions(condition, |expr| {
-        columns.extend(column(expr));
+        columns.extend(own_columns(expr));
         ControlFlow::<()>::Continue(())
     });
     columns

@@ -1,5 +1,6 @@
 //! Reads a part of a statement, as in `format!` or a `QueryBuilder`. Only its tables count, with all columns.
 
+use super::{CATALOGS, MODIFIERS};
 use crate::queries::effects::{Change, Doubt, Kind, Names, Statement, Use, all_columns};
 use crate::schema::Schema;
 use crate::tokens::{HOLE, after, is_name, list, split_name};
@@ -7,6 +8,10 @@ use crate::tokens::{HOLE, after, is_name, list, split_name};
 /// The words that end a list of tables, or a condition.
 const CLAUSES: [&str; 10] =
     ["where", "group", "order", "limit", "having", "union", "join", "select", "set", "returning"];
+
+/// Words that follow the table of a write, and are rare in a message.
+const SIGNS_OF_SQL: [&str; 10] =
+    ["(", "=", "set", "values", "where", "select", "using", "returning", "restart", "stdin"];
 
 /// Whether a string that is not a whole query may still be SQL.
 pub(super) fn begins_clause(words: &[&str]) -> bool {
@@ -42,18 +47,80 @@ pub(super) fn read(words: &[&str], certain: usize, schema: &Schema) -> Statement
         if matches!(previous, None | Some("(" | ")" | HOLE)) {
             add_write(&words[at..], previous.is_none(), &mut statement);
         }
-        if !matches!(words[at], "from" | "join") || matches!(previous, Some("delete" | "distinct")) {
-            continue;
-        }
-        for (table, alias) in tables(&words[at + 1..]) {
-            if table == HOLE && is_query {
-                statement.doubts.push(Doubt::Read { what: "a table's name is computed".to_owned() });
-            } else if is_query || schema.knows(table) {
-                statement.uses.push(use_of(table, alias, &words[at..], certain.saturating_sub(at), schema));
-            }
+    }
+    let mentions = mentions(words);
+    for mention @ &Mention { table, at, .. } in &mentions {
+        if table == HOLE && is_query {
+            statement.doubts.push(Doubt::ComputedTable);
+        } else if schema.knows(table) || (is_query && !is_other_than_table(table, words)) {
+            let mut used = use_of(mention, &words[at..], certain.saturating_sub(at), schema);
+            used.by_key |= is_joined_by_key(mention, &mentions, &words[at..], schema);
+            statement.uses.push(used);
         }
     }
     statement
+}
+
+/// A table after the `FROM` or `JOIN` at a position.
+struct Mention<'a> {
+    table: &'a str,
+    alias: &'a str,
+    at: usize,
+}
+
+impl Mention<'_> {
+    fn is_called(&self, qualifier: &str) -> bool {
+        qualifier == self.table || qualifier == self.alias
+    }
+}
+
+fn mentions<'a>(words: &'a [&'a str]) -> Vec<Mention<'a>> {
+    let mut mentions = Vec::new();
+    // For each open parenthesis, whether a `FROM` in it belongs to a function, as in `extract(day from ..)`.
+    let mut in_function = Vec::new();
+    for (at, word) in words.iter().enumerate() {
+        let previous = words[..at].last().copied().unwrap_or_default();
+        match *word {
+            "(" => in_function.push(matches!(previous, "extract" | "substring" | "trim" | "overlay")),
+            ")" => drop(in_function.pop()),
+            "from" if in_function.last() == Some(&true) || matches!(previous, "delete" | "distinct") => {}
+            "from" if MODIFIERS.contains(&previous) => {}
+            "from" | "join" => {
+                mentions.extend(tables(&words[at + 1..]).into_iter().map(|(table, alias)| Mention {
+                    table,
+                    alias,
+                    at,
+                }));
+            }
+            _ => {}
+        }
+    }
+    mentions
+}
+
+/// Whether the statement shows that a name is a function, a subquery of `WITH`, or a table of the catalog.
+fn is_other_than_table(name: &str, words: &[&str]) -> bool {
+    let is_in_catalog = CATALOGS.iter().any(|catalog| after(words, &[catalog, ".", name]).is_some());
+    let is_defined =
+        ["(", "materialized", "not"].iter().any(|next| after(words, &[name, "as", next]).is_some());
+    name == "lateral" || is_in_catalog || is_defined || after(words, &[name, "("]).is_some()
+}
+
+/// `words` begins at the table's `FROM` or `JOIN`.
+fn is_joined_by_key(joined: &Mention, all: &[Mention], words: &[&str], schema: &Schema) -> bool {
+    let ["join", rest @ ..] = words else { return false };
+    let Some([left, ".", left_column, "=", right, ".", right_column, ..]) = after(clause(rest), &["on"])
+    else {
+        return false;
+    };
+    let (column, other, other_column) = match (joined.is_called(left), joined.is_called(right)) {
+        (true, _) => (left_column, right, right_column),
+        (_, true) => (right_column, left, left_column),
+        _ => return false,
+    };
+    let mut others = all.iter().filter(|mention| mention.is_called(other));
+    schema.key_of(joined.table) == Some(column)
+        && others.all(|other| schema.is_referred_to(joined.table, other.table, other_column))
 }
 
 fn add_write(words: &[&str], is_start: bool, statement: &mut Statement) {
@@ -67,10 +134,14 @@ fn add_write(words: &[&str], is_start: bool, statement: &mut Statement) {
         _ => target_and_kinds(words).unwrap_or_default(),
     };
     match split_name(target) {
-        Some((HOLE, _)) => {
-            statement
-                .doubts
-                .push(Doubt::Listed { what: "it writes to a table whose name is computed".to_owned() });
+        Some((HOLE, rest)) => {
+            let what = "it writes to a table whose name is computed".to_owned();
+            // "Update {name} {version}" and "delete from {list} failed" are messages.
+            let is_bare = words[0] != "update" && rest.iter().all(|word| *word == HOLE);
+            let is_sql = is_bare || rest.iter().any(|word| SIGNS_OF_SQL.contains(word));
+            let doubt =
+                if is_sql { Doubt::Write { what, tables: Names::new() } } else { Doubt::Listed { what } };
+            statement.doubts.push(doubt);
         }
         Some((table, _)) => statement.changes.extend(kinds.into_iter().map(|kind| Change::new(table, kind))),
         None if is_start && looks_like_write(words) => statement.doubts.push(Doubt::Write {
@@ -85,33 +156,29 @@ fn add_write(words: &[&str], is_start: bool, statement: &mut Statement) {
 fn target_and_kinds<'a>(words: &'a [&'a str]) -> Option<(&'a [&'a str], Vec<Kind>)> {
     let update = || Kind::Update(all_columns());
     let has = |phrase: &[&str]| after(words, phrase).is_some();
-    match words {
-        ["replace", "into", target @ ..]
-        | ["insert", "or", "replace", "into", target @ ..]
-        | ["refresh", "materialized", "view", "concurrently", target @ ..]
-        | ["refresh", "materialized", "view", target @ ..] => {
-            Some((target, vec![Kind::Insert, Kind::Delete]))
-        }
-        ["insert", "into", target @ ..]
-        | ["insert", "ignore", "into", target @ ..]
-        | ["insert", "or", _, "into", target @ ..] => {
+    let (verb, rest) = words.split_first()?;
+    let rest = &rest[rest.iter().take_while(|word| MODIFIERS.contains(word)).count()..];
+    match (*verb, rest) {
+        ("replace", ["into", target @ ..])
+        | ("insert", ["or", "replace", "into", target @ ..])
+        | (
+            "refresh",
+            ["materialized", "view", "concurrently", target @ ..] | ["materialized", "view", target @ ..],
+        ) => Some((target, vec![Kind::Insert, Kind::Delete])),
+        ("insert", ["into", target @ ..] | ["or", _, "into", target @ ..]) => {
             let is_upsert = has(&["do", "update"]) || has(&["key", "update"]);
             Some((target, if is_upsert { vec![Kind::Insert, update()] } else { vec![Kind::Insert] }))
         }
-        ["update", "or", _, target @ ..] | ["update", "ignore", target @ ..] | ["update", target @ ..] => {
-            match split_name(target)? {
-                (_, ["set" | HOLE, ..] | [_, "set", ..] | ["as", _, "set", ..]) => {
-                    Some((target, vec![update()]))
-                }
-                _ => None,
-            }
-        }
-        ["truncate", ..] if has(&[","]) || has(&["cascade"]) => None,
-        ["delete", "from", target @ ..] | ["truncate", "table", target @ ..] | ["truncate", target @ ..] => {
+        ("update", ["or", _, target @ ..] | target) => match split_name(target)? {
+            (_, ["set" | HOLE, ..] | [_, "set", ..] | ["as", _, "set", ..]) => Some((target, vec![update()])),
+            _ => None,
+        },
+        ("truncate", _) if has(&[","]) || has(&["cascade"]) => None,
+        ("delete", ["from", target @ ..]) | ("truncate", ["table", target @ ..] | target) => {
             Some((target, vec![Kind::Delete]))
         }
-        ["merge", "into", target @ ..] => Some((target, vec![Kind::Insert, update(), Kind::Delete])),
-        ["copy", target @ ..] if has(&["from", "stdin"]) || has(&["from", "''"]) => {
+        ("merge", ["into", target @ ..]) => Some((target, vec![Kind::Insert, update(), Kind::Delete])),
+        ("copy", target) if has(&["from", "stdin"]) || has(&["from", "''"]) => {
             Some((target, vec![Kind::Insert]))
         }
         _ => None,
@@ -128,7 +195,12 @@ fn looks_like_write(words: &[&str]) -> bool {
 
 /// The tables after `FROM` or `JOIN`, each with its alias.
 fn tables<'a>(words: &'a [&'a str]) -> Vec<(&'a str, &'a str)> {
-    let named = list(clause(words)).into_iter().filter_map(split_name);
+    // A dump of MySQL puts joins in parentheses.
+    let open = words.iter().take_while(|word| **word == "(").count();
+    if open > 0 && matches!(words.get(open), Some(&("select" | "with" | "values" | HOLE))) {
+        return Vec::new();
+    }
+    let named = list(clause(&words[open..])).into_iter().filter_map(split_name);
     named
         .map(|(table, rest)| match rest {
             ["as", alias, ..] | [alias, ..] => (table, *alias),
@@ -138,21 +210,14 @@ fn tables<'a>(words: &'a [&'a str]) -> Vec<(&'a str, &'a str)> {
 }
 
 /// `words` begins at the table's `FROM` or `JOIN`.
-fn use_of(table: &str, alias: &str, words: &[&str], certain: usize, schema: &Schema) -> Use {
+fn use_of(mention: &Mention, words: &[&str], certain: usize, schema: &Schema) -> Use {
+    let table = mention.table;
     let condition = after(words, &["where"]).unwrap_or_default();
-    let filters = condition.split(|word| matches!(*word, "order" | "group")).next().unwrap_or_default();
+    let end = condition.windows(2).position(|pair| matches!(pair, ["order" | "group", "by"]));
+    let filters = &condition[..end.unwrap_or(condition.len())];
     let mut used =
         Use { table: table.to_owned(), columns: all_columns(), filters: names(filters), ..Use::default() };
-    let is_own = |qualifier: &str| qualifier == table || qualifier == alias;
     let key = schema.key_of(table);
-    if words[0] == "join" {
-        used.by_key = match after(clause(&words[1..]), &["on"]) {
-            Some([own, ".", column, "=", ..] | [_, ".", _, "=", own, ".", column, ..]) if is_own(own) => {
-                key == Some(column)
-            }
-            _ => false,
-        };
-    }
     // Only a condition that always holds can select the rows.
     let before_condition = &words[..words.len() - condition.len()];
     if condition.contains(&"or") || before_condition.contains(&"select") || before_condition.contains(&")") {
@@ -161,7 +226,7 @@ fn use_of(table: &str, alias: &str, words: &[&str], certain: usize, schema: &Sch
     let always = &condition[..certain.saturating_sub(before_condition.len()).min(condition.len())];
     for term in clause(always).split(|word| *word == "and") {
         let (column, comparison) = match term {
-            [own, ".", column, rest @ ..] if is_own(own) => (*column, rest),
+            [own, ".", column, rest @ ..] if mention.is_called(own) => (*column, rest),
             [column, rest @ ..] if schema.has_column(table, column) => (*column, rest),
             _ => continue,
         };
@@ -178,7 +243,11 @@ fn use_of(table: &str, alias: &str, words: &[&str], certain: usize, schema: &Sch
 
 /// The words up to the next clause.
 fn clause<'a>(words: &'a [&'a str]) -> &'a [&'a str] {
-    words.split(|word| CLAUSES.contains(word)).next().unwrap_or_default()
+    // Tokens have lost their quotes, so only its neighbours tell a table `"order"` from the keyword.
+    let begins_clause = |&at: &usize| {
+        CLAUSES.contains(&words[at]) && !matches!(words[at - 1], "," | ".") && words.get(at + 1) != Some(&".")
+    };
+    &words[..(1..words.len()).find(begins_clause).unwrap_or(words.len())]
 }
 
 fn names(words: &[&str]) -> Names {

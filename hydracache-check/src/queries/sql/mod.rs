@@ -2,11 +2,14 @@
 //!
 //! `reads.rs` and `writes.rs` take a statement that `sqlparser` has parsed. `fragment.rs` takes all others.
 //! `bindings/` adds which argument each column must equal.
+//! `patterns.rs` first fills in computed table names, and `routines.rs` reads the code in the database.
 
 mod bindings;
 mod conditions;
 mod fragment;
+mod patterns;
 mod reads;
+pub(super) mod routines;
 mod writes;
 
 use sqlparser::ast::{self, Ident, ObjectName};
@@ -22,6 +25,12 @@ use crate::tokens::{self, HOLE, after};
 /// The parser recurses for each parenthesis, and its visitor for each operator.
 const MAX_DEPTH: usize = 32;
 const MAX_TOKENS: usize = 10_000;
+
+/// The words that may stand before a table, and do not matter here.
+const MODIFIERS: [&str; 6] = ["only", "ignore", "low_priority", "high_priority", "delayed", "quick"];
+
+/// The schemas in which a database describes itself. No migration creates their tables.
+const CATALOGS: [&str; 5] = ["information_schema", "pg_catalog", "performance_schema", "mysql", "sys"];
 
 /// A string in a function.
 #[derive(Clone)]
@@ -51,6 +60,11 @@ pub(super) struct Output {
 }
 
 pub(super) fn read(text: &Text, schema: &Schema) -> Vec<Statement> {
+    let variants = patterns::with_tables(&text.value, schema).into_iter();
+    variants.flat_map(|value| read_variant(&Text { value, ..text.clone() }, schema)).collect()
+}
+
+fn read_variant(text: &Text, schema: &Schema) -> Vec<Statement> {
     let whole = format!("{} {}", text.value, text.appended.as_deref().unwrap_or_default());
     let mut found = Vec::new();
     let all = tokens::statements(&whole);
@@ -59,11 +73,11 @@ pub(super) fn read(text: &Text, schema: &Schema) -> Vec<Statement> {
     for tokens in all {
         let words = tokens.words();
         let is_fragment = text.appended.is_some() || words.contains(&HOLE);
-        let statement = match words[..] {
+        let mut statement = match words[..] {
             ["create" | "alter" | "drop" | "grant" | "revoke" | "explain", ..] | [_] => continue,
             _ if is_fragment => {
-                let certain = tokens::statements(text.value.get(tokens.range.start..).unwrap_or_default());
-                fragment::read(&words, certain.first().map_or(0, |start| start.words().len()), schema)
+                let certain = (0..words.len()).take_while(|&at| tokens.span(at).start < text.value.len());
+                fragment::read(&words, certain.count(), schema)
             }
             _ if begins_statement(&words) => {
                 read_whole(&whole[tokens.range.clone()], &words, bound, schema).statement
@@ -71,6 +85,7 @@ pub(super) fn read(text: &Text, schema: &Schema) -> Vec<Statement> {
             _ if fragment::begins_clause(&words) => fragment::read(&words, 0, schema),
             _ => continue,
         };
+        routines::add_calls(&words, schema, &mut statement);
         if !statement.is_empty() {
             found.push(Statement { line: text.line, ..statement });
         }
@@ -124,7 +139,9 @@ fn parse(text: &str, words: &[&str]) -> Result<ast::Statement, String> {
         return Err(format!("the SQL is nested more than {MAX_DEPTH} levels deep"));
     }
     let mut dialects: [&dyn Dialect; 3] = [&PostgreSqlDialect {}, &SQLiteDialect {}, &MySqlDialect {}];
-    if text.contains('?') && !text.contains('$') {
+    // PostgreSQL's dialect takes a table or a column called `user` for its function of that name.
+    let has_user = words.contains(&"user") && !text.contains("\"user\"");
+    if has_user || (text.contains('?') && !text.contains('$')) {
         dialects.swap(0, 1);
     }
     for dialect in dialects {
@@ -160,10 +177,17 @@ fn unqualified(name: &ObjectName) -> String {
     name.0.last().and_then(|part| part.as_ident()).map(lower).unwrap_or_default()
 }
 
+fn qualifier(name: &ObjectName) -> Option<String> {
+    name.0.iter().rev().nth(1).and_then(|part| part.as_ident()).map(lower)
+}
+
 /// The table, and the name by which the statement refers to it.
 fn table_and_alias(factor: &ast::TableFactor) -> Option<(String, String)> {
     let ast::TableFactor::Table { name, alias, .. } = factor else { return None };
     let table = unqualified(name);
     let alias = alias.as_ref().map_or_else(|| table.clone(), |alias| lower(&alias.name));
-    Some((table, alias))
+    // The parser takes the `ignore` of `update ignore boats` for a table with an alias.
+    let is_modifier = matches!(&name.0[..], [part] if part.as_ident().is_some_and(|word| word.quote_style.is_none()))
+        && MODIFIERS.contains(&&*table);
+    Some((if is_modifier { alias.clone() } else { table }, alias))
 }

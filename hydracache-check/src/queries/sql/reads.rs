@@ -9,7 +9,7 @@ use sqlparser::ast::{
 };
 
 use super::conditions::{self, Column, Equality, Operand, Restricts};
-use super::{Output, Reading, lower, table_and_alias, unqualified, writes};
+use super::{CATALOGS, Output, Reading, lower, qualifier, table_and_alias, unqualified, writes};
 use crate::queries::effects::{ALL, Use, all_columns};
 use crate::schema::Schema;
 
@@ -112,7 +112,9 @@ impl Walk<'_> {
         let (table, alias) = table_and_alias(factor)?;
         let is_function = matches!(factor, TableFactor::Table { args: Some(_), .. });
         let is_subquery = self.scopes.iter().any(|scope| scope.subqueries.contains(&table));
-        if (is_function || is_subquery) && !self.schema.knows(&table) {
+        let is_catalog = matches!(factor, TableFactor::Table { name, .. }
+            if qualifier(name).is_some_and(|schema| CATALOGS.contains(&&*schema)));
+        if (is_function || is_subquery || is_catalog) && !self.schema.knows(&table) {
             return None;
         }
         let chooses_rows = self.scopes.first().is_some_and(|outermost| outermost.is_in_condition);
@@ -132,15 +134,23 @@ impl Walk<'_> {
             }
             Operand::Other => false,
         };
-        let schema = self.schema;
         for at in self.local_owners(column).into_iter().filter(|at| only.is_none_or(|only| only == *at)) {
+            let by_key = self.finds_by_key(at, column, operand);
             let used = self.used(at);
-            used.by_key |= schema.key_of(&used.table) == Some(&column.name);
+            used.by_key |= by_key;
             if is_selector {
                 used.selectors.insert(column.name.clone());
                 used.filters.insert(column.name.clone());
             }
         }
+    }
+
+    fn finds_by_key(&self, at: usize, column: &Column, operand: &Operand) -> bool {
+        let table = |at: usize| &*self.reading.statement.uses[at].table;
+        let is_key = self.schema.key_of(table(at)) == Some(&column.name);
+        let Operand::Column(other) = operand else { return is_key };
+        let mut owners = self.owners(other).into_iter().filter(|owner| *owner != at);
+        is_key && owners.all(|owner| self.schema.is_referred_to(table(at), table(owner), &other.name))
     }
 
     fn add_filters(&mut self, condition: &Expr) {
@@ -262,7 +272,7 @@ impl Visitor for Walk<'_> {
 
     fn pre_visit_expr(&mut self, expr: &Expr) -> ControlFlow<()> {
         self.mark_condition(expr, true);
-        if let Some(column) = conditions::column(expr) {
+        for column in conditions::own_columns(expr) {
             self.add_column(&column);
         }
         // `to_json(u)` and `json_agg(u.*)` use the whole row.

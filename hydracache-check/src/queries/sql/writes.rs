@@ -6,7 +6,7 @@ use sqlparser::ast::{
     TableWithJoins, Truncate, Update,
 };
 
-use super::{lower, table_and_alias, unqualified};
+use super::{qualifier, table_and_alias, unqualified};
 use crate::queries::effects::{Change, Kind, Names, all_columns};
 use crate::schema::Schema;
 
@@ -52,8 +52,7 @@ fn of_update(update: &Update) -> Vec<Change> {
     for (table, alias) in &tables {
         let mut set = Names::new();
         for target in assigned(&update.assignments) {
-            let qualifier = target.0.iter().rev().nth(1).and_then(|part| part.as_ident()).map(lower);
-            match qualifier {
+            match qualifier(target) {
                 // PostgreSQL's `set address.city = ..` changes the column `address`.
                 Some(column) if tables.iter().all(|(_, alias)| *alias != column) => set.insert(column),
                 Some(other) if other != *alias => continue,

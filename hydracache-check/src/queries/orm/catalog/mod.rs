@@ -154,7 +154,9 @@ impl<'a> Catalog<'a> {
         for table in self.tables.iter().filter(|table| table.library != Library::SeaQuery) {
             // Diesel's `joinable!` does not say what a delete does.
             schema.knows_cascades |= table.library == Library::SeaOrm;
+            let is_undefined = table.library != Library::SeaOrm && !schema.defines(&table.name);
             let known = schema.tables.entry(table.name.clone()).or_default();
+            known.is_undefined = is_undefined;
             known.columns.extend(table.columns.values().cloned());
             if known.key.is_empty() {
                 known.key.clone_from(&table.key);

@@ -106,6 +106,7 @@ fn merge(history: History, schema: &mut Schema) {
     }
     for (name, table) in migrated.tables {
         let known = schema.tables.entry(name).or_default();
+        known.is_undefined &= table.is_undefined;
         known.references.extend(table.references.into_iter().filter(has_action));
     }
     schema.unreadable.extend(history.unreadable);
