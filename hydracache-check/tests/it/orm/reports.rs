@@ -180,6 +180,29 @@ fn the_condition_of_a_relation_adds_its_subquery() {
 }
 
 #[test]
+fn without_a_foreign_key_a_joined_row_may_be_inserted_last() {
+    let joins = [
+        r#"query("select t.id from topics t join towns on towns.zip = t.title where t.id = $1")"#,
+        r#"query(format!("select {} from topics t join towns on towns.zip = t.title where t.id = $1", more))"#,
+        "topics::table.find(id).inner_join(towns::table.on(towns::zip.eq(topics::title))).first(db())",
+    ];
+    for (key, expected) in [("", "add_town>headline"), ("references towns", "")] {
+        for join in joins {
+            let code = format!(
+                r#"table! {{ topics {{ id -> BigInt, title -> Text }} }} table! {{ towns (zip) {{ zip -> Text }} }}
+                pub fn title_and_board(id: i64) {{ {join} }}
+                fn add_town() {{ query("insert into towns values ($1)") }}"#
+            );
+            let schema = format!(
+                "create table towns (zip text primary key); create table topics (id int primary key, title text {key})"
+            );
+            let project = Project::of(&[("store/lib.rs", &code), ("schema.sql", &schema)]);
+            assert_eq!(pairs(forum(&project)), expected, "{join}");
+        }
+    }
+}
+
+#[test]
 fn a_script_from_outside_the_source_fails_but_may_be_a_migration() {
     let store = store(&format!("{DIESEL} fn migrate(sql: &str) {{ db().batch_execute(sql); }}"));
     let report = failures(only_new_writes(&store));

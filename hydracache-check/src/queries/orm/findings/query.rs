@@ -77,6 +77,7 @@ impl Query {
         let Value::Equalities(equalities) = condition else { return };
         for Equality { column, operand } in equalities {
             let Some(part) = self.only_part(column.table) else { continue };
+            // Only a parameter can be the id in a tag, but a literal also finds one row.
             if *operand == Operand::Parameter {
                 part.selectors.insert(column.name.clone());
             }
@@ -177,16 +178,27 @@ impl JoinKeys {
         let starts_at_key =
             candidates.iter().all(|key| is_new_key(catalog, schema, key.from, &key.from_columns));
         let ends_at_key = candidates.iter().all(|key| is_new_key(catalog, schema, key.to, &key.to_columns));
+        // If two primary keys are compared, either row may be inserted last. A custom condition may join rows
+        // whose keys differ.
+        let has_one_parent = starts_at_key != ends_at_key && conditions.is_empty();
         Self {
             from_columns: candidates.iter().flat_map(|key| key.from_columns.clone()).collect(),
             to_columns: candidates.iter().flat_map(|key| key.to_columns.clone()).collect(),
-            // If two primary keys are compared, either row may be inserted last. A custom condition may join
-            // rows whose keys differ.
-            starts_at_parent: starts_at_key && !ends_at_key && conditions.is_empty(),
-            ends_at_parent: ends_at_key && !starts_at_key && conditions.is_empty(),
+            starts_at_parent: has_one_parent
+                && starts_at_key
+                && candidates.iter().all(|key| refers_to_end(catalog, schema, &key.reversed())),
+            ends_at_parent: has_one_parent
+                && ends_at_key
+                && candidates.iter().all(|key| refers_to_end(catalog, schema, key)),
             conditions,
         }
     }
+}
+
+/// Whether the row at the end of the relation exists before any row that is joined to it.
+fn refers_to_end(catalog: &Catalog<'_>, schema: &Schema, relation: &Relation) -> bool {
+    let [column] = &relation.from_columns[..] else { return false };
+    schema.is_referred_to(&catalog.tables[relation.to].name, &catalog.tables[relation.from].name, column)
 }
 
 /// Whether `columns` is a primary key whose value is new with each row.
