@@ -105,6 +105,7 @@ impl Reader<'_> {
             Some((_, name)) => name.clone(),
             None => crate_named_after(root),
         };
+        // Two crates with one name would share their modules.
         while !self.crates.insert(name.clone()) {
             name.push_str("_bin");
         }

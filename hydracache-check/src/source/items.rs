@@ -200,6 +200,7 @@ impl Source {
             Some(visibility) => visible_in(visibility, &parent.path, &parent.visible_in),
             None => parent.visible_in.clone(),
         };
+        // A nested function runs only if it is called, so its statements are not those of this body.
         let items = take_items(&mut definition.body);
         if !items.is_empty() {
             let body = Module { path: path.clone(), file, outer: Some(module), ..Module::default() };

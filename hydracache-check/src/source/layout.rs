@@ -63,6 +63,7 @@ impl Layout {
         for member in layout.packages.clone() {
             layout.walk(&member, |directory| !is_package(directory));
         }
+        // Migrations often stand next to the members. A Rust file there belongs to no crate.
         let in_members = layout.rust_files.len();
         layout.walk(&root, |directory| !is_package(directory));
         layout.rust_files.truncate(in_members);

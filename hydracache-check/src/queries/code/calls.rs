@@ -142,6 +142,8 @@ impl Scope<'_> {
             {
                 continue;
             }
+            // Any implementation of one trait may run. Of unrelated methods only one does, and a guess would
+            // blame a caller for another type's write.
             if let Some(&first) = found.first()
                 && (method.of_trait.is_none() || method.of_trait != self.index.function(first).of_trait)
             {

@@ -36,6 +36,7 @@ use crate::source::Source;
 pub(super) fn read(source: &Source, schema: &Schema) -> Vec<Effects> {
     let index = Index::of(source);
     let mut all: Vec<_> = (0..source.functions.len()).map(|id| body::read(&index, id, schema)).collect();
+    // Their users have these statements. As its own write, a constant would need its own invalidation.
     for constant in index.inlined.take() {
         all[constant] = Effects::default();
     }

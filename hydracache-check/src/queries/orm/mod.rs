@@ -33,6 +33,7 @@ pub(super) fn read(source: &Source, schema: &mut Schema, effects: &mut [Effects]
     if orms.is_empty() && !has_migrations {
         return;
     }
+    // Each step below uses what the earlier ones have declared.
     catalog.index_functions();
     if has_migrations {
         sea::declare_migrations(&catalog, schema);
@@ -47,6 +48,7 @@ pub(super) fn read(source: &Source, schema: &mut Schema, effects: &mut [Effects]
     let unexpanded = catalog.unexpanded_item_macros();
     let has_strings: Vec<_> = effects.iter().map(|own| !own.statements.is_empty()).collect();
     for (id, (function, own)) in source.functions.iter().zip(effects).enumerate() {
+        // A migration runs before anything is cached, and a declaration runs no query.
         if function.is_migration() || diesel::is_declaration(function) || sea::is_declaration(function) {
             continue;
         }

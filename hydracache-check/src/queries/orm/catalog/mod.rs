@@ -161,6 +161,7 @@ impl<'a> Catalog<'a> {
             if known.key.is_empty() {
                 known.key.clone_from(&table.key);
             }
+            // A migration says what the database does. An entity may only repeat it.
             for key in &table.foreign_keys {
                 if known.references.iter().all(|reference| reference.columns != key.from_columns) {
                     known.references.push(Reference {

@@ -148,6 +148,8 @@ impl Catalog<'_> {
             return Value::Own(own, arguments.collect());
         }
         let Value::Foreign(name) = &outer else { return outer };
+        // Any other wrapper counts as its first argument. That of a map is its key, and that of a pool its
+        // driver.
         if is_connection_type(name) || name.ends_with("Map") {
             return outer;
         }

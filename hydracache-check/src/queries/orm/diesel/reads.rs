@@ -115,6 +115,7 @@ fn clause(flow: &mut Flow<'_>, id: QueryId, method: &Method<'_>) -> Option<Value
         {
             return None;
         }
+        // Another crate's extension may join any table.
         (name, _) => flow.findings.unknown_read(&format!("what `{name}` adds to the query")),
     }
     Some(Value::Query(id))

@@ -64,6 +64,7 @@ pub(super) fn method(flow: &mut Flow<'_>, method: &Method<'_>) -> Option<Value> 
 }
 
 fn write(flow: &mut Flow<'_>, target: &Value, verb: Verb) -> WriteId {
+    // The target's filter chooses rows to change, and reads none for the caller.
     if let Value::Query(id) = target {
         flow.findings.consume(*id);
     }

@@ -8,6 +8,7 @@ use crate::queries::orm::value::{TableId, Value};
 
 impl Findings {
     pub(crate) fn into_statements(mut self, catalog: &Catalog<'_>) -> Vec<Statement> {
+        // A consumed query lives on in its copy, which may select fewer columns.
         self.queries.retain(|query| !query.is_consumed && !query.parts.is_empty());
         self.add_loose_columns();
         if self.has_unknown_columns && self.queries.is_empty() && self.writes.is_empty() {
@@ -81,8 +82,10 @@ impl Findings {
             Verb::Delete => return Some(Kind::Delete),
             Verb::UpdateOnConflict if self.upserted.is_empty() => return None,
             Verb::UpdateOnConflict => self.upserted.clone(),
+            // The function that runs it may set more columns.
             Verb::Update if !write.is_run => all_columns(),
             Verb::Update => write.columns.clone(),
+            // A model's primary key only finds the row.
             Verb::UpdateModel => {
                 let assigned = self.assigned.get(&table).into_iter().flatten().chain(&write.columns);
                 assigned.filter(|name| !catalog.tables[table].key.contains(name)).cloned().collect()

@@ -16,6 +16,7 @@ impl Flow<'_> {
             (Value::Equalities(left), "and" | "add", [Value::Equalities(right)]) => {
                 Value::Equalities([left.as_slice(), right].concat())
             }
+            // `AND` keeps what already holds. Any other operator, such as `or`, may undo it.
             (Value::Equalities(_), "and" | "add" | "add_option", [_]) => method.receiver.clone(),
             (Value::Expression, "and", [right @ Value::Equalities(_)]) => right.clone(),
             (Value::Equalities(_) | Value::Expression, ..) => Value::Expression,

@@ -160,6 +160,7 @@ impl Flow<'_> {
     fn lend(&mut self, place: &Expr) -> Value {
         let value = self.value(place);
         self.findings.escape(&value);
+        // The borrower may push to a list, so its known elements are no longer all.
         let may_grow = matches!(
             value,
             Value::Nothing | Value::Columns(_) | Value::Tuple(_) | Value::Equalities(_) | Value::Route(_)

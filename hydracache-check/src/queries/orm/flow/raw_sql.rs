@@ -15,6 +15,7 @@ impl Flow<'_> {
 
     /// A part of a query, as in Diesel's `sql(..)` and SeaORM's `Expr::cust(..)`.
     pub(crate) fn fragment(&mut self, sql: &Value) -> Value {
+        // A column in a string has no table, so it may belong to any in the function.
         self.findings.has_unknown_columns = true;
         let Value::Text(text) = sql else {
             self.findings.unknown_read("an SQL fragment");

@@ -23,6 +23,7 @@ pub(crate) fn declare_hooks(catalog: &mut Catalog<'_>, schema: &Schema) {
         if function.name == "before_save" || function.name == "new" {
             let mut flow = Flow::new(&[&SeaOrm], catalog, schema, function);
             let result = flow.run_on(Value::Active(ActiveModel { origin: Origin::Row, ..model }));
+            // A model that comes back from other code may have any field set.
             if !matches!(result, Value::Active(ActiveModel { origin: Origin::Row | Origin::New, .. })) {
                 flow.findings.assign(model.table, ALL);
             }

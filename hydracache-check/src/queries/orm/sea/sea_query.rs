@@ -70,6 +70,7 @@ pub(super) fn method(flow: &mut Flow<'_>, method: &Method<'_>) -> Option<Value> 
         (Value::Write(id), "replace", []) => {
             flow.findings.write(flow.findings.writes[*id].table, Verb::Delete);
         }
+        // The result is a string for a driver, so nothing can add columns later.
         (Value::Write(_), "build" | "to_string", [_]) => flow.execute(receiver, method.name),
         (_, "build", [statement]) if statement.is_statement() => return Some(statement.clone()),
         (_, "on_conflict", [action]) if !action.has_known_columns() => {

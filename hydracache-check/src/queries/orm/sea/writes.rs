@@ -116,6 +116,7 @@ fn may_be_new(flow: &Flow<'_>, model: ActiveModel) -> bool {
 
 fn writes_related_rows(flow: &Flow<'_>, model: ActiveModel, method: &str) -> bool {
     match method {
+        // SeaORM deletes the related rows itself, whatever their foreign keys say.
         "cascade_delete" => true,
         _ if !model.is_nested || flow.catalog.tables[model.table].nested_fields.is_empty() => false,
         "delete" => true,
