@@ -28,7 +28,7 @@
 //! | update | each read that uses one of its columns |
 //! | insert | each read of the table, unless it finds its row by the primary key |
 //!
-//! A read has the queries of the functions that it calls. A write is covered if its own function invalidates
+//! A write includes what its triggers change. A read has the queries of the functions that it calls. A write is covered if its own function invalidates
 //! the read, or if each caller is covered.
 //!
 //! The check compares tables and columns, but not ids. HydraCache's audit finds a tag with the wrong id.
@@ -37,13 +37,14 @@
 //!
 //! The test also fails for:
 //!
-//! - a program in which no cached function has a query, or which has no schema;
-//! - a cached query with computed tags;
+//! - a program in which no cached function has a query, or whose schema lacks a cached table;
+//! - a cached query with computed tags or a computed table;
 //! - an attribute that is not linked into the test;
-//! - a Rust file or a foreign key that does not parse;
-//! - a write that is not understood, and may change a cached table.
+//! - a Rust file, a foreign key or a trigger that does not parse;
+//! - a write that is not understood, and may change a cached table;
+//! - a trigger that is not understood, if a write fires it.
 //!
-//! The summary lists what else the check could not follow, such as triggers. That includes SQL which does not
+//! The summary lists what else the check could not follow, such as the reads of SQL functions. That includes SQL which does not
 //! parse, has more than 10,000 tokens, or is nested more than 32 levels deep. Only its tables count, with all
 //! their columns. Without the compiler's types, the check cannot promise to see every write.
 
