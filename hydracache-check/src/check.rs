@@ -3,8 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
-use std::{panic, thread};
+use std::{env, panic, thread};
 
+use crate::edit::{self, Places, Snapshot};
 use crate::exceptions::{Exception, Exceptions, Subject};
 use crate::program::Program;
 use crate::schema::Schema;
@@ -13,6 +14,24 @@ use crate::{comparison, report};
 
 /// Both parsers recurse, with large frames in a debug build. Only the part in use takes memory.
 const STACK_BYTES: usize = 256 << 20;
+
+const MODE_VARIABLE: &str = "HYDRACACHE_CHECK";
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Mode {
+    Report,
+    Fix,
+}
+
+impl Mode {
+    fn of_environment() -> Result<Self, String> {
+        match &*env::var_os(MODE_VARIABLE).unwrap_or_default().to_string_lossy() {
+            "" => Ok(Self::Report),
+            "fix" => Ok(Self::Fix),
+            other => Err(format!("`{MODE_VARIABLE}` is `{other}`\n  fix: set it to `fix`, or remove it")),
+        }
+    }
+}
 
 /// Begins a check of the workspace that contains the running test. See the [crate's example](crate).
 pub fn queries() -> Queries {
@@ -116,41 +135,61 @@ impl Queries {
 
     /// Runs the check. If it passes, it prints what it has compared and what it could not follow.
     ///
+    /// With `HYDRACACHE_CHECK=fix`, it first [writes the missing tags](crate#the-fix-mode) into your source.
+    ///
     /// # Panics
     ///
     /// With the report, if a write leaves a read stale, if [doubt](crate#doubt) remains, or if an exception
-    /// is wrong.
+    /// is wrong. Also after it has changed a file, so that CI cannot pass by rewriting.
     #[track_caller]
     pub fn run(self) {
-        match self.report() {
+        match Mode::of_environment().and_then(|mode| self.report_in(mode)) {
             // `cargo test` hides what a passing test prints with `eprintln!`.
             Ok(summary) => drop(writeln!(io::stderr(), "{summary}")),
             Err(report) => panic!("{report}"),
         }
     }
 
-    /// What [`run`](Self::run) prints, or what it panics with.
+    /// What [`run`](Self::run) prints, or what it panics with. It never changes a file.
     #[doc(hidden)]
     pub fn report(self) -> Result<String, String> {
-        self.with_program(|program, exceptions| {
+        self.report_in(Mode::Report)
+    }
+
+    fn report_in(self, mode: Mode) -> Result<String, String> {
+        self.with_program(mode, |program, exceptions, snapshot| {
             let gaps = comparison::gaps(program, exceptions);
-            report::write(program, &gaps, exceptions)
+            let findings = comparison::findings(program, &gaps);
+            let places = Places::of(program);
+            if let Some(snapshot) = snapshot {
+                let changed = edit::apply(program, &places, &findings, snapshot)?;
+                if !changed.is_empty() {
+                    return Err(report::changes(program, &changed));
+                }
+            }
+            report::write(program, &places, &findings, exceptions)
         })?
     }
 
     /// Facts such as `updates users.name`, for each function that has its own statements.
     #[doc(hidden)]
     pub fn tables(self) -> BTreeMap<String, BTreeSet<String>> {
-        self.with_program(|program, _| report::tables(program)).unwrap_or_else(|error| panic!("{error}"))
+        self.with_program(Mode::Report, |program, _, _| report::tables(program))
+            .unwrap_or_else(|error| panic!("{error}"))
     }
 
     /// Facts such as `updates users.id:user.id`, for the statements of each function and of its helpers.
     #[doc(hidden)]
     pub fn bindings(self) -> BTreeMap<String, BTreeSet<String>> {
-        self.with_program(|program, _| report::bindings(program)).unwrap_or_else(|error| panic!("{error}"))
+        self.with_program(Mode::Report, |program, _, _| report::bindings(program))
+            .unwrap_or_else(|error| panic!("{error}"))
     }
 
-    fn with_program<T: Send>(&self, finish: fn(&Program, &Exceptions) -> T) -> Result<T, String> {
+    fn with_program<T: Send>(
+        &self,
+        mode: Mode,
+        finish: fn(&Program, &Exceptions, Option<Snapshot>) -> T,
+    ) -> Result<T, String> {
         let mut layout = if self.directories.is_empty() {
             Layout::of_workspace()?
         } else {
@@ -159,13 +198,14 @@ impl Queries {
         on_large_stack(|| {
             let mut exceptions = Exceptions::new(&self.exceptions);
             exceptions.skip_paths(&mut layout);
+            let snapshot = if mode == Mode::Fix { Some(Snapshot::of(&layout)?) } else { None };
             let source = Source::read(&layout);
             let mut schema = Schema::read(&layout, &source);
             let effects = crate::queries::read(&source, &mut schema);
             let program = Program::join(&source, &schema, &effects);
             exceptions.resolve_names(&program);
-            finish(&program, &exceptions)
-        })
+            Ok(finish(&program, &exceptions, snapshot))
+        })?
     }
 }
 

@@ -15,10 +15,16 @@
 //! ```text
 //! src/club.rs:64: `delete_user` deletes from `sessions` (a cascade from `users`), but does not invalidate `session`
 //!   its tags: user:{id}
-//!   fix: add `sessions` to the tags of `delete_user`, which reloads every value with that tag
+//!   fix: add `#[invalidates(tags = ["sessions"])]` to `delete_user`
 //! ```
 //!
 //! If the stale value is fine, add an [exception](Queries#exceptions).
+//!
+//! # The fix mode
+//!
+//! `HYDRACACHE_CHECK=fix cargo test` writes the tags of each read that has none by hand, and the
+//! `#[invalidates]` of its writes. Review the diff, and run the test again. Where the check cannot prove that
+//! an attribute is right, it writes nothing, and the test keeps failing with the reason.
 //!
 //! # What it compares
 //!
@@ -26,7 +32,7 @@
 //! |---|---|
 //! | delete | each read of the table, and of the tables that it cascades to |
 //! | update | each read that uses one of its columns |
-//! | insert | each read of the table, unless it finds its row by the primary key |
+//! | insert | each read of the table, unless it has tags by hand and finds its row by the primary key |
 //!
 //! A write includes what its triggers change. A read has the queries of the functions that it calls. A write is covered if its own function invalidates
 //! the read, or if each caller is covered.
@@ -48,9 +54,10 @@
 //! parse, has more than 10,000 tokens, or is nested more than 32 levels deep. Only its tables count, with all
 //! their columns. Without the compiler's types, the check cannot promise to see every write.
 
-// The pipeline is in `check.rs`: source, schema, queries, program, comparison, report.
+// The pipeline is in `check.rs`: source, schema, queries, program, comparison, edit, report.
 mod check;
 mod comparison;
+mod edit;
 mod exceptions;
 mod program;
 mod queries;

@@ -2,8 +2,9 @@
 
 use hydracache_runtime::check_support::Row;
 
-use crate::program::{Invalidations, Program, Read};
-use crate::queries::effects::{ALL, Change, Kind, Task, Use, overlap};
+use super::lookups::Lookups;
+use crate::program::{Invalidations, Moment, Program, Read};
+use crate::queries::effects::{ALL, Change, Kind, Use, overlap};
 use crate::source::FunctionId;
 
 #[derive(Clone)]
@@ -12,13 +13,18 @@ pub(crate) struct Concern<'a> {
     /// An update has only the columns that the read uses.
     pub(crate) change: Change,
     /// The read's mentions of the table that the change matters to.
-    pub(super) uses: Vec<&'a Use>,
+    pub(crate) uses: Vec<&'a Use>,
 }
 
 impl<'a> Concern<'a> {
-    pub(super) fn of(program: &Program<'a>, change: &Change, read: FunctionId) -> Option<Self> {
-        let uses: Vec<_> =
-            program.reads[&read].uses.iter().copied().filter(|used| matters(change, used)).collect();
+    pub(super) fn of(
+        program: &Program<'a>,
+        lookups: &Lookups,
+        change: &Change,
+        read: FunctionId,
+    ) -> Option<Self> {
+        let mut uses = program.reads[&read].uses.clone();
+        uses.retain(|used| matters(change, used) || lookups.may_find_new_row(program, change, read, used));
         if uses.is_empty() {
             return None;
         }
@@ -41,22 +47,64 @@ impl<'a> Concern<'a> {
         rows.max().unwrap_or(Row::Contained)
     }
 
-    pub(super) fn is_covered_by(&self, program: &Program, function: FunctionId, task: Option<&Task>) -> bool {
+    pub(super) fn is_covered_by(&self, program: &Program, function: FunctionId, moment: Moment) -> bool {
         // A loader that writes, as in "find or create", returns what it has written.
-        (function == self.read && task.is_none())
-            || program.invalidations_in(function, task).any(|write| self.is_invalidated_by(program, write))
-    }
-
-    fn is_invalidated_by(&self, program: &Program, write: &Invalidations) -> bool {
-        write.trusted.is_some()
-            || program.reads[&self.read].follows.iter().any(|id| {
-                let cached = &program.reads[id];
-                let row = self.row_for(cached);
-                write.functions.contains(id)
-                    || write.attributes.iter().any(|attribute| cached.links.is_target_of(attribute))
-                    || write.tags.iter().any(|tag| cached.links.is_invalidated_by(tag, row))
+        let is_own_write = function == self.read && !matches!(moment, Moment::InTask(_));
+        is_own_write
+            || self.uses.iter().all(|used| {
+                let mut writes = program.invalidations_at(function, moment);
+                writes.any(|write| self.is_invalidated_by(program, function, write, used))
             })
     }
+
+    fn is_invalidated_by(
+        &self,
+        program: &Program,
+        function: FunctionId,
+        write: &Invalidations,
+        used: &Use,
+    ) -> bool {
+        program.reads[&self.read].follows.iter().any(|&carrier| {
+            let cached = &program.reads[&carrier];
+            let row = self.row_for(cached);
+            is_trusted_to_reach(program, write, cached)
+                || write.functions.contains(&carrier)
+                || write.attributes.iter().any(|attribute| cached.links.is_target_of(attribute))
+                || write.tags.iter().any(|tag| {
+                    cached.links.is_invalidated_by(tag, row)
+                        && self.tag_counts(program, function, write, used, tag, carrier)
+                })
+        })
+    }
+
+    /// Whether a tag of the write that matches `carrier`, the read or a cached callee, covers this use.
+    fn tag_counts(
+        &self,
+        program: &Program,
+        _function: FunctionId,
+        _write: &Invalidations,
+        _used: &Use,
+        tag: &str,
+        carrier: FunctionId,
+    ) -> bool {
+        // The read may call the other function in only one branch. So the fix mode gives each its own tags.
+        let owner = program.owner_of_entries(self.read);
+        carrier == self.read
+            || carrier == owner
+            || program.reads[&owner].has_tags_by_hand
+            || program.schema_tags.parse(tag).is_none()
+    }
+}
+
+/// A computed tag is a tag by hand. It needs such a tag on the read, or one from an entity.
+fn is_trusted_to_reach(program: &Program, write: &Invalidations, cached: &Read) -> bool {
+    if !write.is_trusted_for_tag() {
+        return write.trusted.is_some();
+    }
+    cached.has_tags_by_hand
+        || cached.links.entity().is_some()
+        || cached.site.value_type().is_none()
+        || program.attributes.entities.iter().any(|entity| cached.links.contains_rows_of(entity.entity()))
 }
 
 fn matters(change: &Change, used: &Use) -> bool {

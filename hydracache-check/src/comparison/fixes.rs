@@ -1,4 +1,4 @@
-//! Chooses the fixes for a gap.
+//! Chooses the advice for a gap whose read has tags by hand.
 //!
 //! A fix must make the value fresh, and not only silence the check. So it has an id only if the query shows
 //! which column holds that id. A coarse fix needs no id, and always works.
@@ -6,14 +6,15 @@
 use std::collections::BTreeSet;
 
 use hydracache_runtime::check_support::Row;
+use syn::{Item, Visibility};
 
 use super::Gap;
 use crate::program::{Program, Read};
-use crate::queries::effects::{ALL, Kind, Transaction, Use};
-use crate::source::FunctionId;
+use crate::queries::effects::{ALL, Kind, Use};
+use crate::source::{Function, FunctionId, Source};
 
 pub(crate) enum Fix {
-    /// Tags for the write, such as `books_of:<the row's author_id>`.
+    /// Tags for the write, such as `books_of:{<the row's author_id>}`.
     Exact(Vec<String>),
     /// A tag without an id for the write.
     SharedTag(String),
@@ -25,11 +26,17 @@ pub(crate) enum Fix {
     NewTag { read: FunctionId, tag: String },
 }
 
+/// How an id begins that the user must fill in.
+pub(crate) const UNKNOWN_ID: &str = "<the row's ";
+
+/// A placeholder that does not compile, so that nobody can paste it as a tag.
+fn unknown_id(column: &str) -> String {
+    format!("{{{UNKNOWN_ID}{column}>}}")
+}
+
 /// The exact fix if there is one, and then a coarse one.
 pub(crate) fn fixes(program: &Program, gap: &Gap) -> Vec<Fix> {
-    let shared =
-        program.effects[gap.concern.read].shares_entries_of.filter(|id| program.reads.contains_key(id));
-    let id = shared.unwrap_or(gap.concern.read);
+    let id = gap.owner(program);
     let read = &program.reads[&id];
     let choice = Choice {
         program,
@@ -71,7 +78,7 @@ impl Choice<'_> {
         }
     }
 
-    /// `user:<the row's id>`, if the read contains the row or depends on any row.
+    /// `user:{<the row's id>}`, if the read contains the row or depends on any row.
     fn tag_of_row(&self) -> Option<Vec<String>> {
         // The write does not know which rows its cascade changes.
         if self.gap.concern.change.cascade_of.is_some() {
@@ -82,7 +89,7 @@ impl Choice<'_> {
             wildcards.find(|name| self.is_name_of_table(name)).or_else(|| self.contained_entity())?;
         let [key] = &self.program.schema.tables.get(self.table)?.key[..] else { return None };
         let works = self.read.links.is_invalidated_by(&format!("{entity}:{{}}"), self.row);
-        works.then(|| vec![format!("{entity}:<the row's {key}>")])
+        works.then(|| vec![format!("{entity}:{}", unknown_id(key))])
     }
 
     /// The table's entity, if the read returns the rows that it uses. A second use may be a join with other
@@ -111,9 +118,9 @@ impl Choice<'_> {
             })?;
             if seen.insert((before, column, after)) {
                 tags.extend(
-                    self.versions_of(column)?
-                        .iter()
-                        .map(|version| format!("{before}<the row's {version}{column}>{after}")),
+                    self.versions_of(column)?.iter().map(|version| {
+                        format!("{before}{}{after}", unknown_id(&format!("{version}{column}")))
+                    }),
                 );
             }
         }
@@ -224,15 +231,12 @@ impl Choice<'_> {
             && read.outer_generics.params.is_empty()
             && source.cached_option(read, "handle").is_none();
         let effects = &self.program.effects[self.gap.responsible];
-        let is_manual = matches!(effects.transaction, Transaction::OfDbCache(_));
+        let is_manual = self.program.commits.of_db_cache(self.gap.responsible).is_some();
         if !has_handle || !is_plain || is_manual || !write.path.starts_with(&read.visible_in) {
             return None;
         }
         // A method's `impl` block may be in another module than its type.
-        let parent = &read.path[..read.path.len() - 1];
-        if read.owner.is_some()
-            && !source.resolve(read.module, read.owner.as_slice()).iter().any(|path| path == parent)
-        {
+        if read.owner.is_some() && !is_next_to_visible_type(source, read, write) {
             return None;
         }
         let mut path: Vec<_> =
@@ -262,6 +266,23 @@ impl Choice<'_> {
         matches!(table.strip_prefix(name), Some("" | "s" | "es"))
             || table.strip_suffix("ies").is_some_and(|stem| name.strip_suffix('y') == Some(stem))
             || self.program.attributes.entities_of_table(table).any(|entity| entity.entity() == name)
+    }
+}
+
+/// Whether the method's module declares its type, in a way that lets the write refer to it.
+fn is_next_to_visible_type(source: &Source, method: &Function, write: &Function) -> bool {
+    let module = &method.path[..method.path.len() - 2];
+    let items = source.modules.iter().filter(|own| own.path == module).flat_map(|own| &own.items);
+    let mut types = items.filter_map(|item| match item {
+        Item::Struct(declared) => Some((&declared.ident, &declared.vis)),
+        Item::Enum(declared) => Some((&declared.ident, &declared.vis)),
+        _ => None,
+    });
+    match types.find(|(name, _)| method.owner.as_ref().is_some_and(|owner| *name == owner)) {
+        Some((_, Visibility::Public(_))) => true,
+        Some((_, Visibility::Restricted(to))) if to.path.is_ident("crate") => write.path[0] == module[0],
+        Some(_) => write.path.starts_with(module),
+        None => false,
     }
 }
 

@@ -6,8 +6,11 @@ use std::path::{Path, PathBuf};
 use hydracache_runtime::check_support::{is_computed, tags_of_write};
 use hydracache_runtime::{CallSite, EntityDescriptor, Invalidator, Registry};
 
+use super::tags::SchemaTags;
 use crate::queries::effects::{Effects, Invalidation};
 use crate::source::{FunctionId, Source, package_directory};
+
+const COMPUTED_TAG: &str = "computed tag";
 
 #[derive(Default)]
 pub(crate) struct Attributes {
@@ -71,6 +74,19 @@ impl Attributes {
 }
 
 impl Invalidations {
+    pub(super) fn has_attribute_by_hand(&self, schema_tags: &SchemaTags) -> bool {
+        self.attributes.iter().any(|attribute| {
+            let mut tags = tags_of_write(attribute).into_iter();
+            !attribute.targets().is_empty()
+                || tags.any(|tag| tag.and_then(|tag| schema_tags.parse(tag)).is_none())
+        })
+    }
+
+    /// Whether it is trusted for a tag that is computed. Such a tag cannot reach a value without tags.
+    pub(crate) fn is_trusted_for_tag(&self) -> bool {
+        self.trusted == Some(COMPUTED_TAG)
+    }
+
     fn add_attribute(&mut self, attribute: &'static Invalidator) {
         self.attributes.push(attribute);
         for tag in tags_of_write(attribute) {
@@ -82,6 +98,7 @@ impl Invalidations {
         match manual {
             Invalidation::Tag(tag) => self.add_tag(Some(tag)),
             Invalidation::Function(function) => drop(self.functions.insert(*function)),
+            Invalidation::Trusted(COMPUTED_TAG) => self.add_tag(None),
             Invalidation::Trusted(why) => self.trusted = Some(why),
             Invalidation::Row(path) => {
                 self.add_tag(
@@ -100,7 +117,7 @@ impl Invalidations {
     fn add_tag(&mut self, tag: Option<&str>) {
         match tag {
             Some(tag) if !is_computed(tag) => self.tags.push(tag.to_owned()),
-            _ => self.trusted = Some("computed tag"),
+            _ => drop(self.trusted.get_or_insert(COMPUTED_TAG)),
         }
     }
 }

@@ -3,7 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::attributes::Attributes;
-use crate::queries::effects::{Doubt, Effects, Statement, Transaction};
+use super::tags::SchemaTags;
+use crate::queries::effects::{Doubt, Effects, Statement};
 use crate::source::{FunctionId, Source};
 
 pub(crate) struct Graph {
@@ -36,17 +37,23 @@ pub(crate) fn reachable<Next: IntoIterator<Item = FunctionId>>(
 }
 
 impl Graph {
-    pub(super) fn of(source: &Source, effects: &[Effects], attributes: &Attributes) -> Self {
+    pub(super) fn of(
+        source: &Source,
+        effects: &[Effects],
+        attributes: &Attributes,
+        tags: &SchemaTags,
+    ) -> Self {
         let mut callers = vec![Vec::new(); effects.len()];
         let mut entry_points = BTreeSet::new();
         for (caller, own) in effects.iter().enumerate() {
             for &callee in own.callees.iter().filter(|callee| **callee != caller) {
                 callers[callee].push(caller);
             }
-            // A write runs the function that it passes. A router only stores it.
+            // A write runs the function that it passes. A router only stores it. An attribute from the
+            // fix mode does not tell which of the two the function is.
             let is_annotated =
-                attributes.writes.get(&caller).is_some_and(|write| !write.attributes.is_empty());
-            if is_annotated || own.transaction == Transaction::Commits {
+                attributes.writes.get(&caller).is_some_and(|write| write.has_attribute_by_hand(tags));
+            if is_annotated || own.completion.transaction.commits {
                 own.passed.iter().for_each(|&passed| callers[passed].push(caller));
             } else {
                 entry_points.extend(&own.passed);

@@ -4,25 +4,34 @@
 //! |---|---|
 //! | `attributes.rs` | finds the function of each linked attribute, and what each function invalidates |
 //! | `graph.rs` | who calls whom |
+//! | `commits.rs` | who commits for whom |
+//! | `tags.rs` | tells the tags of the fix mode from tags by hand |
 //! | `reads.rs` | the queries of each cached function, including those of its helpers |
 //! | `values.rs` | follows a binding up through helpers |
 //! | `names.rs` | the names of functions in the report and in exceptions |
 
 mod attributes;
+mod commits;
 mod graph;
 mod names;
 mod reads;
+mod tags;
 mod values;
 
 use std::collections::BTreeMap;
 
 use self::attributes::Attributes;
 pub(crate) use self::attributes::Invalidations;
+use self::commits::Commits;
+pub(crate) use self::commits::Lending;
 use self::graph::Graph;
 pub(crate) use self::graph::reachable;
 use self::names::Names;
 pub(crate) use self::reads::Read;
+use self::tags::SchemaTags;
+pub(crate) use self::tags::rows_tag;
 use self::values::Calls;
+use crate::queries::completion::Execution;
 use crate::queries::effects::{Effects, Task};
 use crate::schema::Schema;
 use crate::source::{FunctionId, Source};
@@ -33,46 +42,71 @@ pub(crate) struct Program<'a> {
     pub(crate) effects: &'a [Effects],
     pub(crate) attributes: Attributes,
     pub(crate) graph: Graph,
+    pub(crate) commits: Commits<'a>,
+    pub(crate) schema_tags: SchemaTags<'a>,
     pub(crate) reads: BTreeMap<FunctionId, Read<'a>>,
     pub(crate) names: Names<'a>,
     calls: Calls,
 }
 
+/// When a function's part in a write ends.
+#[derive(Clone, Copy)]
+pub(crate) enum Moment<'t> {
+    Return,
+    /// It returns while the transaction is still open.
+    BeforeCommit,
+    InTask(&'t Task),
+}
+
 impl<'a> Program<'a> {
     pub(crate) fn join(source: &'a Source, schema: &'a Schema, effects: &'a [Effects]) -> Self {
         let attributes = Attributes::of(source, effects);
-        let graph = Graph::of(source, effects, &attributes);
-        let reads = reads::of(effects, &attributes);
-        Self {
-            source,
-            schema,
-            effects,
-            attributes,
-            graph,
-            reads,
-            names: Names::of(source),
-            calls: Calls::of(source, effects),
-        }
+        let schema_tags = SchemaTags::of(schema, effects);
+        let graph = Graph::of(source, effects, &attributes, &schema_tags);
+        let commits = Commits::of(source, effects, &graph);
+        let reads = reads::of(effects, &attributes, &schema_tags);
+        let names = Names::of(source);
+        let calls = Calls::of(source, effects);
+        Self { source, schema, effects, attributes, graph, commits, schema_tags, reads, names, calls }
     }
 
     /// What the function invalidates, by itself or through helpers.
     pub(crate) fn invalidations(&self, function: FunctionId) -> impl Iterator<Item = &Invalidations> {
-        self.invalidations_in(function, None)
+        self.invalidations_at(function, Moment::Return)
     }
 
-    /// The same, but with a task only what that task invalidates.
-    pub(crate) fn invalidations_in(
+    /// The same, but only what follows a write that ends at this moment.
+    pub(crate) fn invalidations_at(
         &self,
         function: FunctionId,
-        task: Option<&Task>,
+        moment: Moment,
     ) -> impl Iterator<Item = &Invalidations> {
         let invalidating = &self.graph.invalidating;
-        let counting = invalidating[function].iter().filter(move |&&id| match task {
-            None => true,
-            Some(task) if id == function => task.has_invalidation,
-            Some(task) => task.callees.iter().any(|&callee| invalidating[callee].contains(&id)),
+        let returns_closure = self.effects[function].completion.execution == Execution::ReturnsClosure;
+        let counting = invalidating[function].iter().filter(move |&&id| match moment {
+            Moment::Return => !returns_closure || !self.invalidates_only_at_return(id),
+            Moment::BeforeCommit => !self.invalidates_only_at_return(id) || self.commits.is_hooked(id),
+            Moment::InTask(task) if id == function => task.has_invalidation,
+            Moment::InTask(task) => task.callees.iter().any(|&callee| invalidating[callee].contains(&id)),
         });
         counting.map(|id| &self.attributes.writes[id])
+    }
+
+    /// A manual invalidation may be one that waits for the commit, as on a `CommitList`.
+    fn invalidates_only_at_return(&self, function: FunctionId) -> bool {
+        !self.attributes.writes[&function].attributes.is_empty()
+            && !self.has_attribute_at_commit(function)
+            && self.effects[function].invalidations.is_empty()
+    }
+
+    pub(crate) fn has_attribute_at_commit(&self, function: FunctionId) -> bool {
+        let own = self.attributes.writes.get(&function);
+        own.is_some_and(|write| write.attributes.iter().any(|attribute| attribute.at() == "commit"))
+    }
+
+    /// The cached function whose attribute has the tags of this read: itself, or the one in its `entries`.
+    pub(crate) fn owner_of_entries(&self, read: FunctionId) -> FunctionId {
+        self.effects[read].shares_entries_of.filter(|id| self.reads.contains_key(id)).unwrap_or(read)
     }
 
     pub(crate) fn file_of(&self, function: FunctionId) -> &'a str {

@@ -7,6 +7,7 @@ use hydracache_runtime::{CallSite, EntityDescriptor};
 
 use super::attributes::Attributes;
 use super::graph::reachable;
+use super::tags::SchemaTags;
 use crate::queries::effects::{Effects, Use};
 use crate::source::FunctionId;
 
@@ -20,11 +21,17 @@ pub(crate) struct Read<'a> {
     pub(crate) follows: BTreeSet<FunctionId>,
     /// The table whose rows it returns.
     pub(crate) main_table: Option<&'a str>,
+    /// The fix mode leaves such a read alone, because only its author knows what those tags mean.
+    pub(crate) has_tags_by_hand: bool,
 }
 
-pub(super) fn of<'a>(effects: &'a [Effects], attributes: &Attributes) -> BTreeMap<FunctionId, Read<'a>> {
+pub(super) fn of<'a>(
+    effects: &'a [Effects],
+    attributes: &Attributes,
+    tags: &SchemaTags,
+) -> BTreeMap<FunctionId, Read<'a>> {
     let mut reads: BTreeMap<_, _> =
-        attributes.cached.keys().map(|&id| (id, Read::of(id, effects, attributes))).collect();
+        attributes.cached.keys().map(|&id| (id, Read::of(id, effects, attributes, tags))).collect();
     for id in attributes.cached.keys() {
         let follows = reachable([*id], |inner| reads[&inner].follows.clone());
         reads.entry(*id).and_modify(|read| read.follows = follows);
@@ -33,7 +40,7 @@ pub(super) fn of<'a>(effects: &'a [Effects], attributes: &Attributes) -> BTreeMa
 }
 
 impl<'a> Read<'a> {
-    fn of(id: FunctionId, effects: &'a [Effects], attributes: &Attributes) -> Self {
+    fn of(id: FunctionId, effects: &'a [Effects], attributes: &Attributes, schema_tags: &SchemaTags) -> Self {
         let site = attributes.cached[&id];
         let links = ReadLinks::of(site);
         let is_cached = |function: &FunctionId| attributes.cached.contains_key(function);
@@ -65,11 +72,23 @@ impl<'a> Read<'a> {
             attributes.entities_of_table(&used.table).any(|entity| Some(entity.entity()) == links.entity())
         });
         let main_table = of_entity.or(uses.first()).map(|used| &*used.table);
-        Self { site, links, body, uses, follows, main_table }
+        let has_tags_by_hand = has_tags_by_hand(&links, schema_tags);
+        Self { site, links, body, uses, follows, main_table, has_tags_by_hand }
     }
 
     pub(crate) fn has_computed_tag(&self) -> bool {
         self.links.tags().contains(&None)
+    }
+}
+
+fn has_tags_by_hand(links: &ReadLinks, schema_tags: &SchemaTags) -> bool {
+    let (written, others): (Vec<_>, Vec<_>) =
+        links.tags().into_iter().partition(|tag| tag.is_some_and(|tag| schema_tags.parse(tag).is_some()));
+    match others[..] {
+        [] => false,
+        // The fix mode adds `user:*` to a list of users, so that its other tags do not narrow that list.
+        [Some(tag)] if !written.is_empty() && links.is_list() => tag.strip_suffix(":*") != links.entity(),
+        _ => true,
     }
 }
 

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 
 use super::bindings::{Arguments, Bindings};
+use super::completion::Completion;
 use crate::schema::Place;
 use crate::source::{FunctionId, ItemPath};
 
@@ -97,6 +98,8 @@ pub(crate) struct Statement {
     pub(crate) uses: Vec<Use>,
     pub(crate) changes: Vec<Change>,
     pub(crate) doubts: Vec<Doubt>,
+    /// The columns that it only counts up, or sets to the current time.
+    pub(crate) counters: Names,
 }
 
 impl Statement {
@@ -120,27 +123,15 @@ pub(crate) enum Invalidation {
     Trusted(&'static str),
 }
 
-/// A function's part in a database transaction.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) enum Transaction {
-    #[default]
-    None,
-    /// It takes a connection, which may be in its caller's transaction.
-    Possible,
-    /// It takes a transaction or returns a query, so the write is not complete when it returns.
-    Unfinished,
-    Commits,
-    /// It has a `DbCache` transaction in this variable, which invalidates at the commit.
-    OfDbCache(String),
-}
-
-/// A spawned task that its function does not wait for, or a worker's loop. An invalidation at the function's
-/// return would come too early, or never.
+/// A spawned task that its function does not wait for, a stored closure, or a worker's loop. An invalidation
+/// at the function's return would come too early, or never.
 #[derive(Clone, Debug)]
 pub(crate) struct Task {
     pub(crate) lines: RangeInclusive<usize>,
     pub(crate) callees: BTreeSet<FunctionId>,
     pub(crate) has_invalidation: bool,
+    /// It sends a statement, whose text may be outside its lines.
+    pub(crate) sends_statement: bool,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -158,6 +149,6 @@ pub(crate) struct Effects {
     /// The function in its `entries` option.
     pub(crate) shares_entries_of: Option<FunctionId>,
     pub(crate) invalidations: Vec<Invalidation>,
-    pub(crate) transaction: Transaction,
+    pub(crate) completion: Completion,
     pub(crate) tasks: Vec<Task>,
 }

@@ -4,14 +4,18 @@
 //! |---|---|
 //! | `effects.rs` | the result of this step |
 //! | `bindings.rs` | the part of it that says which argument a column must equal |
+//! | `completion.rs` | the part that says whether a write is committed when its function returns |
 //! | `code/` | finds the strings, calls and manual invalidations in a body |
 //! | `sql/` | turns a string into uses and changes |
 //! | `orm/` | does the same for Diesel and SeaORM |
+//! | `counters.rs` | finds the updates of counters and times |
 //! | `views.rs`, `cascades.rs`, `triggers.rs`, `inherited.rs` | add what the schema implies |
 
 pub(crate) mod bindings;
 mod cascades;
 mod code;
+pub(crate) mod completion;
+mod counters;
 pub(crate) mod effects;
 mod inherited;
 mod orm;
@@ -29,6 +33,9 @@ use crate::source::Source;
 pub(crate) fn read(source: &Source, schema: &mut Schema) -> Vec<Effects> {
     let mut effects = code::read(source, schema);
     orm::read(source, schema, &mut effects);
+    for (function, own) in source.functions.iter().zip(&mut effects) {
+        counters::add_from_code(function, own);
+    }
 
     let views = Views::of(schema);
     let cascades = Cascades::of(schema, &views);

@@ -1,52 +1,63 @@
-//! Words each gap and its fixes.
+//! Words one finding for each function that should invalidate.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
-use super::join;
-use crate::comparison::{Fix, Gap, fixes};
+use super::{advice, join};
+use crate::comparison::{Finding, UNKNOWN_ID};
+use crate::edit::{self, Places};
 use crate::program::Program;
-use crate::queries::effects::{ALL, Change, Kind, Transaction};
-use crate::source::FunctionKind;
+use crate::queries::effects::{ALL, Change, Kind};
+use crate::source::FunctionId;
 
-pub(super) fn describe(program: &Program, gaps: &[Gap]) -> Vec<String> {
-    let name = |function| program.names.shortest(function);
-    let mut sorted: Vec<_> = gaps.iter().collect();
-    sorted.sort_by_cached_key(|gap| {
-        (program.file_of(gap.write), gap.line, name(gap.concern.read), name(gap.responsible))
-    });
-
+pub(super) fn describe(program: &Program, places: &Places, findings: &[Finding]) -> Vec<String> {
     let mut lines = Vec::new();
-    let mut seen = BTreeSet::new();
-    for gap in &sorted {
-        // An upsert or a cascade may give several gaps that have the same fix.
-        let advice = advice(program, gap);
-        if seen.insert((gap.write, gap.line, gap.concern.read, gap.responsible, advice.clone())) {
-            lines.push(headline(program, gap));
-            lines.extend(advice);
-        }
+    let mut can_write = false;
+    for finding in findings {
+        let refusal = edit::refusal(places, finding);
+        can_write |= refusal.is_none();
+        lines.extend(headlines(program, finding));
+        let details =
+            notes(program, finding).into_iter().chain(advice::lines(program, places, finding, refusal));
+        lines.extend(details.map(|line| format!("  {line}")));
     }
-    if let Some(last) = sorted.last() {
-        let pair = format!("{:?}, {:?}", name(last.responsible), name(last.concern.read));
-        lines.push(format!("if a stale value is fine, add `.allow_pair({pair}, \"why\")`"));
+    if let Some(last) = findings.last() {
+        let write = program.names.shortest(last.function);
+        let read =
+            last.gaps.iter().map(|gap| program.names.shortest(gap.concern.read)).max().unwrap_or_default();
+        lines.push(format!("if a stale value is fine, add `.allow_pair({write:?}, {read:?}, \"why\")`"));
+    }
+    if can_write {
+        lines.push(
+            "if a read has no tags by hand, `HYDRACACHE_CHECK=fix cargo test` writes its fixes".to_owned(),
+        );
     }
     lines
 }
 
-fn headline(program: &Program, gap: &Gap) -> String {
-    let name = |function| program.names.shortest(function);
-    let caller = if gap.responsible == gap.write {
-        String::new()
-    } else {
-        format!("its caller `{}` ", name(gap.responsible))
-    };
-    format!(
-        "{}:{}: `{}` {}, but {caller}does not invalidate `{}`",
-        program.file_of(gap.write),
-        gap.line,
-        name(gap.write),
-        action(&gap.concern.change),
-        name(gap.concern.read)
-    )
+/// One line for each change, with all its stale reads.
+fn headlines(program: &Program, finding: &Finding) -> Vec<String> {
+    let name = |function| format!("`{}`", program.names.shortest(function));
+    let mut reads = BTreeMap::<_, BTreeSet<_>>::new();
+    for gap in &finding.gaps {
+        let change = &gap.concern.change;
+        // What a statement does by itself comes before its cascades.
+        let place = (program.file_of(gap.write), gap.line, change.cascade_of.is_some());
+        reads.entry((place, action(change), gap.write)).or_default().insert(name(gap.concern.read));
+    }
+    let mut lines = Vec::new();
+    for (((file, line, _), action, write), reads) in reads {
+        let caller = if write == finding.function {
+            String::new()
+        } else {
+            format!("its caller {} ", name(finding.function))
+        };
+        let reads = join(reads, ", ");
+        lines.push(format!(
+            "{file}:{line}: {} {action}, but {caller}does not invalidate {reads}",
+            name(write)
+        ));
+    }
+    lines
 }
 
 fn action(Change { table, kind, cascade_of, made_by, .. }: &Change) -> String {
@@ -65,120 +76,41 @@ fn action(Change { table, kind, cascade_of, made_by, .. }: &Change) -> String {
     }
 }
 
-fn advice(program: &Program, gap: &Gap) -> Vec<String> {
+/// What the function does invalidate, and why that is not enough.
+fn notes(program: &Program, finding: &Finding) -> Vec<String> {
     let mut lines = Vec::new();
     let mut seen = BTreeSet::new();
-    let tags = gap.invalidations(program).flat_map(|write| &write.tags).filter(|tag| seen.insert(*tag));
+    let writes = finding.gaps.iter().flat_map(|gap| gap.invalidations(program));
+    let tags = writes.flat_map(|write| &write.tags).filter(|tag| seen.insert(*tag));
     let tags = join(tags.map(|tag| tag.replace("{}", "{..}")), ", ");
     if !tags.is_empty() {
-        lines.push(format!("  its tags: {tags}"));
+        lines.push(format!("its tags: {tags}"));
     }
-    if gap.task.is_some() {
-        lines.push(
-            "  the write runs in a task or a worker's loop, so it must be invalidated there".to_owned(),
-        );
-    }
-    for (label, fix) in ["fix", "or"].into_iter().zip(fixes(program, gap)) {
-        lines.push(format!("  {label}: {}", word_fix(program, gap, fix)));
+    for early in BTreeSet::from_iter(finding.gaps.iter().filter_map(|gap| gap.too_early)) {
+        let name = program.names.shortest(early);
+        lines.push(format!("`{name}` invalidates before the commit, so a read can cache the old row again"));
     }
     lines
 }
 
-fn word_fix(program: &Program, gap: &Gap, fix: Fix) -> String {
-    let name = |function| program.names.shortest(function);
-    let write = Write::of(program, gap);
-    let price = format!("which reloads every value of `{}`", name(gap.concern.read));
-    match fix {
-        Fix::Exact(tags) => write.add_tags(&tags),
-        Fix::SharedTag(tag) => format!("{}, which reloads every value with that tag", write.add_tags(&[tag])),
-        Fix::AnyRow { read, entity } => {
-            format!(
-                "add `{entity}:*` to the tags of `{}`, which reloads all its values when any `{entity}` changes",
-                name(read)
-            )
-        }
-        Fix::AllEntries { path } => format!("{}, {price}", write.add_target(&format!("all({path})"))),
-        Fix::NewTag { read, tag } => {
-            format!(
-                "add `{tag}` to the tags of `{}`, and {}, {price}",
-                name(read),
-                write.add_tags(std::slice::from_ref(&tag))
-            )
-        }
+/// The tags that still have the text of a fix. Such a tag matches no value.
+pub(super) fn pasted_placeholders(program: &Program) -> Vec<String> {
+    let mut tags: Vec<(FunctionId, &str)> = Vec::new();
+    for (&id, write) in &program.attributes.writes {
+        tags.extend(write.tags.iter().map(|tag| (id, &**tag)));
     }
-}
-
-/// The function that gets a fix.
-struct Write<'a> {
-    name: String,
-    style: Style<'a>,
-}
-
-enum Style<'a> {
-    ExistingAttribute,
-    NewAttribute,
-    /// A call on the `DbCache` transaction in this variable.
-    Transaction(&'a str),
-}
-
-impl<'a> Write<'a> {
-    fn of(program: &Program<'a>, gap: &Gap) -> Self {
-        let function = gap.responsible;
-        let name = format!("`{}`", program.names.shortest(function));
-        let own = program.attributes.writes.get(&function);
-        let is_annotated =
-            own.is_some_and(|write| write.attributes.iter().any(|attribute| !attribute.puts()));
-        let is_function = program.source.functions[function].kind == FunctionKind::Function;
-        match &program.effects[function].transaction {
-            _ if gap.task.is_some() => Self {
-                name: format!("a new function that {name} calls to write and commit"),
-                style: Style::NewAttribute,
-            },
-            _ if is_annotated => Self { name, style: Style::ExistingAttribute },
-            _ if !is_function => {
-                Self { name: format!("each function that uses {name}"), style: Style::NewAttribute }
-            }
-            Transaction::OfDbCache(variable) => Self { name, style: Style::Transaction(variable) },
-            Transaction::Unfinished => Self {
-                name: format!("the function that calls {name} and commits"),
-                style: Style::NewAttribute,
-            },
-            _ => Self { name, style: Style::NewAttribute },
-        }
+    for (&id, read) in &program.reads {
+        tags.extend(read.links.tags().into_iter().flatten().map(|tag| (id, tag)));
     }
-
-    fn add_tags(&self, tags: &[String]) -> String {
-        match self.style {
-            Style::ExistingAttribute => {
-                format!(
-                    "add {} to the tags of {}",
-                    join(tags.iter().map(|tag| format!("`{tag}`")), " and "),
-                    self.name
-                )
-            }
-            Style::NewAttribute => self.add_target(&format!("tags = {tags:?}")),
-            Style::Transaction(variable) => {
-                let calls =
-                    tags.iter().map(|tag| format!("`{variable}.invalidates_tag({})`", expression(tag)));
-                format!("call {} in {}", join(calls, " and "), self.name)
-            }
-        }
+    let mut lines = Vec::new();
+    for (id, tag) in tags.into_iter().filter(|(_, tag)| tag.contains(UNKNOWN_ID)) {
+        lines.push(format!(
+            "{}:{}: `{}` has the tag `{tag}`, which has no id\n  \
+             fix: replace the part in angle brackets with a placeholder, such as `{{id}}`",
+            program.file_of(id),
+            program.source.functions[id].line,
+            program.names.shortest(id)
+        ));
     }
-
-    fn add_target(&self, target: &str) -> String {
-        match self.style {
-            Style::ExistingAttribute => format!("add `{target}` to the `#[invalidates]` of {}", self.name),
-            _ => format!("add `#[invalidates({target})]` to {}", self.name),
-        }
-    }
-}
-
-/// The code for a tag. Outside an attribute, a string is not a template.
-fn expression(tag: &str) -> String {
-    let Some((before, rest)) = tag.split_once('<') else { return format!("{tag:?}") };
-    let (value, after) = rest.split_once('>').unwrap_or((rest, ""));
-    match before.split_once(':') {
-        Some((entity, "")) if after.is_empty() => format!("Tag::entity({entity:?}, <{value}>)"),
-        _ => format!("format!(\"{before}{{}}{after}\", <{value}>)"),
-    }
+    lines
 }

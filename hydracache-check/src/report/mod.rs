@@ -1,27 +1,50 @@
-//! Step 6: words the result.
+//! Step 7: words the result.
 //!
 //! A failed test prints the gaps, the doubts, the mistakes in its exceptions, and the summary. A passing test
 //! prints only the summary. `tables.rs` is for our own tests.
 
+mod advice;
 mod bindings;
 mod doubts;
 mod gaps;
 mod summary;
 mod tables;
 
+use std::collections::{BTreeMap, BTreeSet};
+
 pub(crate) use self::bindings::bindings;
 pub(crate) use self::tables::tables;
-use crate::comparison::Gap;
+use crate::comparison::Finding;
+use crate::edit::Places;
 use crate::exceptions::Exceptions;
 use crate::program::Program;
+use crate::source::FunctionId;
 
 /// The summary if the test passes, and the whole report if it fails.
-pub(crate) fn write(program: &Program, gaps: &[Gap], exceptions: &Exceptions) -> Result<String, String> {
-    let mut failures = gaps::describe(program, gaps);
+pub(crate) fn write(
+    program: &Program,
+    places: &Places,
+    findings: &[Finding],
+    exceptions: &Exceptions,
+) -> Result<String, String> {
+    let mut failures = gaps::describe(program, places, findings);
+    failures.extend(gaps::pasted_placeholders(program));
     failures.extend(doubts::describe(program, exceptions));
     failures.extend(exceptions.errors());
     let summary = summary::write(program);
     if failures.is_empty() { Ok(summary) } else { Err(format!("{}\n\n{summary}", failures.join("\n"))) }
+}
+
+/// What the fix mode has changed. The other findings wait for the next run, because their lines have moved.
+pub(crate) fn changes(program: &Program, changed: &BTreeSet<FunctionId>) -> String {
+    let mut files = BTreeMap::<_, Vec<_>>::new();
+    for &id in changed {
+        files.entry(program.file_of(id)).or_default().push(format!("`{}`", program.names.shortest(id)));
+    }
+    let lines = files
+        .into_iter()
+        .map(|(file, names)| format!("{file}: changed the attributes of {}", join(names, ", ")));
+    format!("{}\nreview the diff, and run the test again to see what is left", join(lines, "\n"))
 }
 
 fn join(items: impl IntoIterator<Item = String>, separator: &str) -> String {

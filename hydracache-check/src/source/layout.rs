@@ -18,7 +18,7 @@ pub(crate) struct Layout {
     /// Paths in the report are relative to this directory.
     pub(crate) root: PathBuf,
     pub(crate) sql_files: Vec<File>,
-    pub(super) rust_files: Vec<File>,
+    pub(crate) rust_files: Vec<File>,
     /// The root file and the name of each crate that Cargo knows.
     pub(super) crates: Vec<(PathBuf, String)>,
     pub(super) unreadable: Vec<Unreadable>,

@@ -127,7 +127,7 @@ impl Source {
     }
 
     /// Finds the attribute even if an import has renamed it.
-    fn attribute<'a>(&self, function: &'a Function, name: &str) -> Option<&'a syn::Attribute> {
+    pub(crate) fn attribute<'a>(&self, function: &'a Function, name: &str) -> Option<&'a syn::Attribute> {
         function.attributes.iter().find(|attribute| {
             let paths = self.resolve(function.module, &words(attribute.path()));
             match paths.last().map(Vec::as_slice) {

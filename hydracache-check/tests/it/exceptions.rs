@@ -26,7 +26,7 @@ fn an_exception_allows_only_its_subject() {
 fn an_exception_for_one_caller_hides_no_other() {
     let project = Project::with_code(
         r#"fn write(tx: Transaction) { query("delete from badges"); }
-        fn one() { write(tx); } fn two() { write(tx); } fn both() { one(); two(); }"#,
+        fn one() { write(tx); tx.commit(); } fn two() { write(tx); tx.commit(); } fn both() { one(); two(); }"#,
     );
     assert_eq!(pairs(project.with_club().allow_pair("one", "page", "why")), "two>page");
     assert_eq!(pairs(project.with_club().allow_write("two", "why")), "one>page");

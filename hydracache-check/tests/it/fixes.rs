@@ -4,8 +4,9 @@ use crate::project::{Project, assert_cases, assert_contains, failures, program, 
 
 fn first_fix(code: &str) -> String {
     let report = failures(Project::with_code(code).with_club());
-    let fix = report.lines().find_map(|line| line.strip_prefix("  fix: ")).unwrap_or_default();
-    fix.split(", which").next().unwrap_or_default().to_owned()
+    let mut lines = report.lines().skip_while(|line| !line.starts_with("  fix: "));
+    let first = lines.next().unwrap_or_default().trim_start_matches("  fix: ");
+    lines.take_while(|line| line.starts_with("    ")).fold(first.to_owned(), |fix, line| fix + &line[3..])
 }
 
 #[test]
@@ -13,32 +14,32 @@ fn a_fix_has_an_id_only_if_the_changed_row_holds_it() {
     let cases = [
         (
             r#"query("delete from sessions")"#,
-            r#"add `#[invalidates(tags = ["session:<the row's id>"])]` to `f`"#,
+            r#"add `#[hydracache::invalidates(tags = ["session:{<the row's id>}"])]` to `f`"#,
         ),
         (
             r#"query("insert into users values (1)")"#,
-            r#"add `#[invalidates(tags = ["users_of:<the row's team_id>"])]` to `f`"#,
+            r#"add `#[hydracache::invalidates(tags = ["users_of:{<the row's team_id>}"])]` to `f`"#,
         ),
         (
             r#"query("update badges set user_id = 2")"#,
-            r#"add `#[invalidates(tags = ["badges_of:<the row's old user_id>", "badges_of:<the row's new user_id>"])]` to `f`"#,
+            r#"add `#[hydracache::invalidates(tags = ["badges_of:{<the row's new user_id>}", "badges_of:{<the row's old user_id>}"])]` to `f`"#,
         ),
         (
             r#"query("update users set team_id = 2"); cache.invalidate_tag("user:1")"#,
-            r#"add `#[invalidates(tags = ["users_of:<the row's new team_id>"])]` to `f`"#,
+            r#"add `#[hydracache::invalidates(tags = ["users_of:{<the row's new team_id>}"])]` to `f`"#,
         ),
         (
             r#"query("delete from users"); cache.invalidate_tag("user:1")"#,
-            r#"add `#[invalidates(tags = ["sessions"])]` to `f`"#,
+            r#"add `#[hydracache::invalidates(tags = ["sessions"])]` to `f`"#,
         ),
         (
             r#"query("delete from teams"); cache.invalidate_tag("team:1")"#,
-            "add `team:*` to the tags of `card`",
+            r#"add `"team:*"` to the tags of `card`"#,
         ),
         // `card` is private, so `all(card)` would not compile.
         (
             r#"query("delete from teams")"#,
-            r#"add `teams:*` to the tags of `card`, and add `#[invalidates(tags = ["teams:*"])]` to `f`"#,
+            r#"add `#[hydracache::invalidates(tags = ["teams:*"])]` to `f` and add `"teams:*"` to the tags of `card`"#,
         ),
     ];
     assert_cases(&cases, |body| first_fix(&format!("fn f() {{ {body}; }}")));
@@ -56,12 +57,13 @@ fn the_caller_that_commits_gets_the_fix() {
         ("&mut SqlxTransaction<'_, Sqlite>", "write>page"),
     ];
     assert_cases(&cases, |parameter| {
+        let argument = if parameter == "&SqlitePool" { "&pool" } else { "&mut tx" };
         stale_in_club(&format!(
             r#"type Tx = sqlx::Transaction<'static, Sqlite>;
             struct UnitOfWork(Tx);
             fn write(db: {parameter}) {{ query("delete from badges"); }}
             fn between(db: {parameter}) {{ write(db); }}
-            fn commits() {{ between(&mut tx); tx.commit(); }}
+            fn commits() {{ between({argument}); tx.commit(); }}
             fn handler() {{ commits(); }}"#
         ))
     });
@@ -88,11 +90,11 @@ fn only_the_first_step_of_a_cascade_has_an_exact_fix() {
         let code = format!(r#"fn f() {{ query("delete from {table}"); }}"#);
         let report = failures(Project::of(&[("1.sql", schema), ("lib.rs", &code)]).with_club());
         assert!(report.contains("does not invalidate `page`"), "{report}");
-        assert_eq!(report.contains("badges_of:<the row's user_id>"), is_exact, "{report}");
+        assert_eq!(report.contains("badges_of:{<the row's user_id>}"), is_exact, "{report}");
     }
 }
 
 #[test]
 fn a_count_gets_the_wildcard_instead_of_its_write_getting_the_collection() {
-    assert_contains(&failures(program("count")), "  fix: add `ticket:*` to the tags of `sold`,");
+    assert_contains(&failures(program("count")), "  fix: add `\"ticket:*\"` to the tags of `sold`\n");
 }

@@ -58,14 +58,22 @@ pub(crate) fn failures(check: Queries) -> String {
 
 /// Each function that should invalidate and its stale read, as `write>read`.
 pub(crate) fn pairs(check: Queries) -> String {
+    let report = failures(check);
     let mut pairs = Vec::new();
-    for line in failures(check).lines().filter(|line| !line.starts_with("  ") && !line.starts_with("if a")) {
-        assert!(line.contains("does not invalidate"), "{line}");
-        let names: Vec<_> = line.split('`').skip(1).step_by(2).collect();
-        let write = if line.contains("its caller") { names[names.len() - 2] } else { names[0] };
-        pairs.push(format!("{write}>{}", names[names.len() - 1]));
+    for line in report.lines().filter(|line| !line.starts_with("  ") && !line.starts_with("if a")) {
+        let (subject, reads) = line.split_once("does not invalidate").expect(line);
+        let names = quoted(subject);
+        let write = if subject.contains("its caller") { names[names.len() - 1] } else { names[0] };
+        let (file, rest) = line.split_once(':').expect(line);
+        let number: usize = rest.split(':').next().and_then(|number| number.parse().ok()).expect(line);
+        pairs.extend(quoted(reads).into_iter().map(|read| (file, number, read, write)));
     }
-    pairs.join(" ")
+    pairs.sort_unstable();
+    Vec::from_iter(pairs.iter().map(|(_, _, read, write)| format!("{write}>{read}"))).join(" ")
+}
+
+fn quoted(text: &str) -> Vec<&str> {
+    text.split('`').skip(1).step_by(2).collect()
 }
 
 pub(crate) fn stale_in_club(code: &str) -> String {

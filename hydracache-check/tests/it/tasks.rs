@@ -6,7 +6,7 @@ use crate::project::{assert_cases, assert_contains, failures, pairs, program, st
 fn an_attribute_does_not_cover_a_spawned_write() {
     let report = failures(program("worker").allow_read("on_plain_thread", "another test's"));
     assert_contains(&report, "`cancel_later` deletes from `jobs`, but does not invalidate `state`");
-    assert_contains(&report, r#"["job:<the row's id>"])]` to a new function that `cancel_later` calls"#);
+    assert_contains(&report, r#"["job:{<the row's id>}"])]` to a new function that `cancel_later` calls"#);
 }
 
 #[test]

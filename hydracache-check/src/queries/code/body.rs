@@ -8,13 +8,16 @@ use syn::{BinOp, Expr, ExprCall, ExprMethodCall, Pat, Stmt};
 
 use super::bindings::Runs;
 use super::calls::{Callees, Usage};
+use super::closures::{Closures, Fate};
+use super::completion::{self, Known};
 use super::index::Index;
 use super::scope::{Scope, Types};
 use super::strings::{Strings, is_builder};
-use super::tasks::is_worker_loop;
+use super::tasks::{is_worker_loop, may_be_worker_loop, sends_statement};
 use super::text::{arguments, without_conversions};
-use super::transactions::{begins_db_cache_transaction, transaction_of_call};
-use crate::queries::effects::{Effects, Invalidation, Task, Transaction};
+use super::transactions::begins_transaction;
+use crate::queries::completion::Connection;
+use crate::queries::effects::{Effects, Invalidation, Task};
 use crate::schema::Schema;
 use crate::source::{FunctionId, FunctionKind, last_word, macro_contents, name_of, words};
 
@@ -39,7 +42,7 @@ const MESSAGES: [&str; 17] = [
     "wrap_err",
 ];
 
-pub(super) fn read(index: &Index, id: FunctionId, schema: &Schema) -> Effects {
+pub(super) fn read(index: &Index, id: FunctionId, schema: &Schema, known: &Known) -> Effects {
     let function = index.function(id);
     if function.is_migration() {
         return Effects::default();
@@ -49,13 +52,15 @@ pub(super) fn read(index: &Index, id: FunctionId, schema: &Schema) -> Effects {
     scope.hold_arguments();
     let shared = index.source.cached_option(function, "entries");
     let effects = Effects {
-        transaction: scope.transaction_of_signature(),
+        completion: completion::read(&scope, known),
         shares_entries_of: shared.and_then(|path| scope.functions_at(&words(&path), None).pop()),
         ..Effects::default()
     };
+    let closures = Closures::of(&scope, &known.parameters);
     let mut body = Body {
         scope,
         effects,
+        closures,
         strings: Strings::default(),
         runs: Runs::of(id),
         is_untracked: false,
@@ -68,10 +73,11 @@ pub(super) fn read(index: &Index, id: FunctionId, schema: &Schema) -> Effects {
 struct Body<'a> {
     scope: Scope<'a>,
     effects: Effects,
+    closures: Closures,
     strings: Strings,
     runs: Runs,
     is_untracked: bool,
-    /// Whether it has called `begin`.
+    /// Whether it has begun a transaction, and not yet committed it.
     has_begun: bool,
 }
 
@@ -170,8 +176,8 @@ impl Body<'_> {
     fn visit_method_call(&mut self, call: &ExprMethodCall, usage: Usage) {
         self.visit_expr(&call.receiver);
         let name = name_of(&call.method);
-        self.has_begun |= name == "begin";
         self.strings.continue_sql_query(call, &self.scope);
+        self.has_begun |= begins_transaction(&name);
         let handles = self.scope.handles_of(&call.receiver);
         match self.scope.callees_of(call, usage) {
             _ if !handles.is_empty() => self.add_handle_call(&handles, &name),
@@ -181,11 +187,6 @@ impl Body<'_> {
             Callees::Ambiguous => drop(self.effects.ambiguous.insert((name.clone(), call.args.len() + 1))),
             Callees::Foreign => self.effects.invalidations.extend(self.scope.invalidations_of(call)),
         }
-        if let Some(transaction) = transaction_of_call(call)
-            && !matches!(self.effects.transaction, Transaction::OfDbCache(_))
-        {
-            self.effects.transaction = transaction;
-        }
         for argument in &call.args {
             match &*name {
                 "push" | "push_str" | "push_unseparated" => self.append(&call.receiver, argument),
@@ -193,32 +194,48 @@ impl Body<'_> {
                 _ => self.visit_expr(argument),
             }
         }
+        let has_closure = matches!(call.args.last(), Some(Expr::Closure(_)));
+        if name == "commit" || (has_closure && begins_transaction(&name)) {
+            self.has_begun = false;
+        }
     }
 
     fn visit_used(&mut self, expr: &Expr, usage: Usage) {
         // A loop inside a transaction changes nothing before the commit.
         let is_in_transaction =
-            self.has_begun || !matches!(self.effects.transaction, Transaction::None | Transaction::Possible);
+            self.has_begun || self.effects.completion.transaction.takes == Connection::Transaction;
+        let fate = self.closures.fate_of(expr);
         if self.scope.detaches(expr, matches!(usage, Usage::Consumed))
+            || fate == Fate::Outlives
             || (!is_in_transaction && is_worker_loop(expr))
         {
             self.visit_task(expr);
+        } else if fate == Fate::Unknown || (!is_in_transaction && may_be_worker_loop(expr)) {
+            let task = self.task_of(expr);
+            self.effects.completion.possible_tasks.push(task);
         } else {
             self.visit_parts(expr, usage);
         }
     }
 
     fn visit_task(&mut self, expr: &Expr) {
+        let task = self.task_of(expr);
+        self.effects.tasks.push(task);
+    }
+
+    fn task_of(&mut self, expr: &Expr) -> Task {
         let outside = mem::take(&mut self.effects.callees);
         let invalidations = self.effects.invalidations.len();
         self.visit_parts(expr, Usage::Other);
         let span = expr.span();
-        self.effects.tasks.push(Task {
+        let task = Task {
             lines: span.start().line..=span.end().line,
             callees: self.effects.callees.clone(),
             has_invalidation: self.effects.invalidations.len() > invalidations,
-        });
+            sends_statement: sends_statement(expr),
+        };
         self.effects.callees.extend(outside);
+        task
     }
 
     fn visit_parts(&mut self, expr: &Expr, usage: Usage) {
@@ -311,9 +328,6 @@ impl Body<'_> {
             variable.text = text;
             variable.variants = variants;
             variable.tags = tags;
-        }
-        if begins_db_cache_transaction(value) {
-            self.effects.transaction = Transaction::OfDbCache(variable.name.clone());
         }
     }
 

@@ -11,14 +11,18 @@
 //! | `strings.rs` | collects a body's strings, and joins the pieces of a builder |
 //! | `bindings/` | which argument is bound to which parameter |
 //! | `manual.rs` | what a manual invalidation covers |
-//! | `transactions.rs` | who commits |
-//! | `tasks.rs` | which code runs apart from its function |
+//! | `connections.rs`, `transactions.rs` | who has a transaction, and who commits it |
+//! | `tasks.rs`, `closures.rs` | which code runs apart from its function |
+//! | `completion.rs` | whether a function runs its statements |
 //! | `body.rs` | walks a body, and asks the others |
 
 mod bindings;
 mod body;
 mod calls;
 mod choices;
+mod closures;
+mod completion;
+mod connections;
 mod expressions;
 mod index;
 mod manual;
@@ -35,7 +39,9 @@ use crate::source::Source;
 
 pub(super) fn read(source: &Source, schema: &Schema) -> Vec<Effects> {
     let index = Index::of(source);
-    let mut all: Vec<_> = (0..source.functions.len()).map(|id| body::read(&index, id, schema)).collect();
+    let known = completion::Known::default();
+    let mut all: Vec<_> =
+        (0..source.functions.len()).map(|id| body::read(&index, id, schema, &known)).collect();
     // Their users have these statements. As its own write, a constant would need its own invalidation.
     for constant in index.inlined.take() {
         all[constant] = Effects::default();

@@ -1,10 +1,13 @@
 //! Recognizes code that runs apart from its function: in a spawned task, or in a worker's loop.
+//!
+//! It also knows what the functions of other crates do with a closure.
 
 use syn::Expr;
 use syn::visit::{self, Visit};
 
 use super::scope::{Scope, has_type};
-use crate::source::{macro_contents, words};
+use super::transactions::begins_transaction;
+use crate::source::{Function, last_word, macro_contents, name_of, words};
 
 const SPAWNS: [&str; 3] = ["spawn", "spawn_blocking", "spawn_local"];
 
@@ -62,5 +65,161 @@ impl Visit<'_> for Loop {
 
     fn visit_macro(&mut self, call: &syn::Macro) {
         macro_contents(call).0.iter().for_each(|statement| self.visit_stmt(statement));
+    }
+}
+
+/// Whether it is a loop that may wait for something other than the database, as for a socket.
+pub(super) fn may_be_worker_loop(expr: &Expr) -> bool {
+    const WAITS: [&str; 9] =
+        ["accept", "changed", "incoming", "next_line", "notified", "recv", "recv_timeout", "sleep", "tick"];
+    let waits = |name: &str| WAITS.contains(&name);
+    match expr {
+        Expr::Loop(_) => has_call(expr, |name| waits(name) || name == "next"),
+        Expr::While(each) => is_awaited(&each.cond) || has_call(expr, waits),
+        Expr::ForLoop(each) => is_channel(&each.expr) || has_call(expr, waits),
+        _ => false,
+    }
+}
+
+fn is_awaited(condition: &Expr) -> bool {
+    match condition {
+        Expr::Let(binding) => is_awaited(&binding.expr),
+        Expr::Try(inner) => is_awaited(&inner.expr),
+        other => matches!(other, Expr::Await(_)),
+    }
+}
+
+fn is_channel(list: &Expr) -> bool {
+    match list {
+        Expr::Path(path) => matches!(last_word(&path.path).rsplit('_').next(), Some("rx" | "receiver")),
+        Expr::Reference(inner) => is_channel(&inner.expr),
+        Expr::MethodCall(call) => is_channel(&call.receiver),
+        _ => false,
+    }
+}
+
+/// Whether the expression has a call of a driver that sends a statement.
+pub(super) fn sends_statement(expr: &Expr) -> bool {
+    has_call(expr, |name| name.starts_with("exec") || name.starts_with("fetch_"))
+}
+
+/// Whether it has a call that is named like those with which drivers and ORMs run a statement.
+pub(super) fn may_run_statements(function: &Function) -> bool {
+    const PARTS: [&str; 11] = [
+        "block_on",
+        "commit",
+        "exec",
+        "fetch",
+        "first",
+        "get_result",
+        "load",
+        "query",
+        "run",
+        "save",
+        "transaction",
+    ];
+    let fits = |name: &str| {
+        let is_of_sea_orm =
+            function.is_async() && matches!(name, "insert" | "update" | "delete" | "one" | "all");
+        is_of_sea_orm || PARTS.iter().any(|part| name.contains(part))
+    };
+    let mut search = CallSearch { fits: &fits, is_found: false };
+    search.visit_block(&function.body);
+    search.is_found
+}
+
+fn has_call(expr: &Expr, fits: impl Fn(&str) -> bool) -> bool {
+    let mut search = CallSearch { fits: &fits, is_found: false };
+    search.visit_expr(expr);
+    search.is_found
+}
+
+struct CallSearch<'a> {
+    fits: &'a dyn Fn(&str) -> bool,
+    is_found: bool,
+}
+
+impl Visit<'_> for CallSearch<'_> {
+    fn visit_expr(&mut self, expr: &Expr) {
+        self.is_found |= match expr {
+            Expr::MethodCall(call) => (self.fits)(&name_of(&call.method)),
+            Expr::Call(call) => {
+                matches!(&*call.func, Expr::Path(callee) if (self.fits)(&last_word(&callee.path)))
+            }
+            _ => false,
+        };
+        if !self.is_found {
+            visit::visit_expr(self, expr);
+        }
+    }
+
+    fn visit_macro(&mut self, call: &syn::Macro) {
+        macro_contents(call).0.iter().for_each(|statement| self.visit_stmt(statement));
+    }
+}
+
+pub(super) fn is_closure_type(name: &str) -> bool {
+    matches!(name.trim_start_matches("Async"), "Fn" | "FnMut" | "FnOnce")
+}
+
+pub(super) fn is_future_type(name: &str) -> bool {
+    name.ends_with("Future")
+}
+
+/// What another crate's function does with a closure or a future.
+#[derive(Clone, Copy)]
+pub(super) enum Runner {
+    /// Returns it inside another value.
+    Wraps,
+    /// Calls the closure. If that returns a future, the call must be awaited.
+    Calls,
+    /// Finishes it before it returns.
+    Blocks,
+    RunsIfAwaited,
+    Spawns,
+    /// Stores it as the handler of a route.
+    Routes,
+    Unknown,
+}
+
+pub(super) fn runner_named(name: &str, arguments: usize) -> Runner {
+    match name {
+        "new" | "pin" | "Some" | "Ok" | "AssertUnwindSafe" | "tracked" | "tracked_sync" | "untracked"
+            if arguments == 1 =>
+        {
+            Runner::Wraps
+        }
+        "all"
+        | "and_then"
+        | "any"
+        | "filter"
+        | "filter_map"
+        | "find_map"
+        | "flat_map"
+        | "fold"
+        | "for_each"
+        | "for_each_concurrent"
+        | "inspect"
+        | "inspect_err"
+        | "map"
+        | "map_err"
+        | "map_or"
+        | "map_or_else"
+        | "ok_or_else"
+        | "or_else"
+        | "then"
+        | "try_fold"
+        | "try_for_each"
+        | "try_for_each_concurrent"
+        | "unwrap_or_else" => Runner::Calls,
+        "block_in_place" | "block_on" | "catch_unwind" | "in_scope" | "untracked_sync" => Runner::Blocks,
+        "block" | "call" | "interact" | "join" | "join_all" | "retry" | "run" | "scope" | "timeout"
+        | "try_join" | "try_join_all" => Runner::RunsIfAwaited,
+        "delete" | "fallback" | "get" | "patch" | "post" | "put" | "service_fn" | "to" if arguments == 1 => {
+            Runner::Routes
+        }
+        _ if SPAWNS.contains(&name) => Runner::Spawns,
+        _ if begins_transaction(name) => Runner::Blocks,
+        _ => Runner::Unknown,
     }
 }

@@ -1,79 +1,236 @@
 //! Finds a function's part in a transaction. An invalidation before the commit would not be a fix.
 
-use syn::{Expr, ExprMethodCall, Item, Pat};
+use syn::punctuated::Punctuated;
+use syn::visit::{self, Visit};
+use syn::{Expr, ExprClosure, Pat, Token};
 
-use super::scope::{Scope, Types, has_type};
-use crate::queries::effects::Transaction;
-use crate::source::name_of;
+use super::connections::{Connections, is_of_db_cache};
+use super::scope::Scope;
+use crate::queries::completion::{Connection, DbCacheTransaction, Transaction};
+use crate::queries::effects::Names;
+use crate::source::{last_word, macro_contents, name_of};
+use crate::tokens;
 
-impl Scope<'_> {
-    /// What the parameters and the return type say.
-    pub(super) fn transaction_of_signature(&self) -> Transaction {
-        let returns_query = !self.function.is_async()
-            && has_type(&self.returned_types(), |name| {
-                name == "str" || matches!(name, "Query" | "QueryAs" | "QueryBuilder")
-            });
-        if self.function.signature.is_none() || returns_query {
-            return Transaction::Unfinished;
+type Arguments = Punctuated<Expr, Token![,]>;
+
+/// `scope` must have only the parameters.
+pub(super) fn read(scope: &Scope, connections: &Connections) -> Transaction {
+    let mut walk = Walk::default();
+    for parameter in &scope.variables {
+        let connection = connections.of_parameter(scope, parameter);
+        walk.found.takes = walk.found.takes.max(connection);
+        if connection != Connection::None {
+            walk.taken.insert(parameter.name.clone());
         }
-        let mut found = Transaction::None;
-        for parameter in &self.variables {
-            if has_type(&parameter.types, |name| {
-                matches!(name, "DbTransaction" | "SqlxTransaction" | "Invalidations")
-            }) {
-                return Transaction::OfDbCache(parameter.name.clone());
-            }
-            let types = self.foreign_types(&parameter.types);
-            if has_type(&types, |name| name.ends_with("Transaction") || name == "QueryBuilder") {
-                found = Transaction::Unfinished;
-            } else if found == Transaction::None && has_type(&types, is_connection) {
-                found = Transaction::Possible;
-            }
+        if is_of_db_cache(scope, &parameter.types) {
+            walk.found.of_db_cache = Some(DbCacheTransaction::Argument(parameter.name.clone()));
         }
-        found
+    }
+    if walk.taken.is_empty() {
+        // A trait object or another crate's type may hide a connection.
+        walk.taken.extend(scope.variables.iter().map(|parameter| parameter.name.clone()));
+    }
+    walk.visit_block(&scope.function.body);
+
+    let mut found = walk.found;
+    let may_have_one = found.begins || !found.commits;
+    found.is_returned =
+        may_have_one && connections.in_types(scope, &scope.returned_types()) == Connection::Transaction;
+    found
+}
+
+/// Whether the method begins a transaction, or runs a closure in one.
+pub(super) fn begins_transaction(method: &str) -> bool {
+    method == "begin"
+        || method.starts_with("begin_with")
+        || method.starts_with("savepoint")
+        || method.split('_').any(|word| word == "transaction")
+}
+
+#[derive(Default)]
+struct Walk {
+    found: Transaction,
+    /// The variables that hold the caller's connection.
+    taken: Names,
+    /// The calls so far, each with a variable that it gets.
+    calls: Vec<(String, String)>,
+    /// Each variable that wraps another, as after `let work = Work::new(&mut tx)`.
+    wrappers: Vec<(String, String)>,
+    /// How many calls came before the last `begin` in SQL.
+    begun_in_sql: Option<usize>,
+    /// The variable that the current `let` declares.
+    declared: Option<String>,
+}
+
+impl Walk {
+    fn add_call(&mut self, name: &str, receiver: Option<&Expr>, arguments: &Arguments) {
+        for variable in receiver.into_iter().chain(arguments).filter_map(variable_in) {
+            if self.taken.contains(&variable) {
+                self.found.passed_to.insert(name.to_owned());
+            }
+            self.calls.push((name.to_owned(), variable));
+        }
+        self.found.acquires |= name == "acquire";
+        if matches!(name, "commit" | "commit_transaction") {
+            self.found.commits = true;
+            self.lend(receiver.or(arguments.first()).and_then(variable_in), 0);
+        }
+        if name.contains("exec") || name.contains("query") || name.contains("sql") {
+            arguments.iter().for_each(|argument| self.add_sql(argument));
+        }
     }
 
-    /// Replaces the program's own types with those of their fields, as for a unit of work.
-    fn foreign_types(&self, types: &Types) -> Types {
-        let mut all = types.clone();
-        for path in types {
-            if let Some((module, Item::Struct(declared))) = self.index.types.get(path) {
-                all.extend(declared.fields.iter().flat_map(|field| self.types_in(*module, &field.ty)));
+    /// `calls` is the number of calls before the arguments.
+    fn add_begin(&mut self, name: &str, is_method: bool, arguments: &Arguments, calls: usize) {
+        // Diesel has `connection.build_transaction().run(|connection| ..)`.
+        let runs_closure = begins_transaction(name) || (name == "run" && self.found.begins);
+        if let Some(closure) = arguments.iter().find_map(closure_in).filter(|_| runs_closure) {
+            self.found.begins = true;
+            self.found.commits = true;
+            self.lend(closure.inputs.first().and_then(variable_of), calls);
+            // With a `DbCache`, it is `db.transaction(connection, |connection, tx| ..)`.
+            if let Some(variable) = closure.inputs.iter().nth(1).and_then(variable_of) {
+                self.begin_with_db_cache(variable);
+            }
+            return;
+        }
+        match name {
+            "transaction" | "immediate_transaction" | "exclusive_transaction" if !arguments.is_empty() => {
+                self.found.begins = true;
+                self.found.commits = true;
+            }
+            // The drivers' own `begin` takes no argument.
+            "begin" if is_method && arguments.len() == 1 => {
+                self.found.begins = true;
+                self.begin_with_db_cache(self.declared.clone().unwrap_or_else(|| "tx".to_owned()));
+            }
+            _ => self.found.begins |= opens_transaction(name),
+        }
+    }
+
+    fn begin_with_db_cache(&mut self, variable: String) {
+        self.found.of_db_cache = Some(DbCacheTransaction::Begun(variable));
+    }
+
+    /// Records the calls from `start` on that got this variable, or one that wraps it.
+    fn lend(&mut self, variable: Option<String>, start: usize) {
+        let mut holders = Names::from_iter(variable);
+        for (outer, inner) in &self.wrappers {
+            if holders.contains(inner) {
+                holders.insert(outer.clone());
             }
         }
-        all.retain(|path| !self.index.types.contains_key(path));
-        all
+        let calls = self.calls[start..].iter().filter(|(_, variable)| holders.contains(variable));
+        self.found.lent_to.extend(calls.map(|(name, _)| name.clone()));
+    }
+
+    fn add_sql(&mut self, argument: &Expr) {
+        let Expr::Lit(syn::ExprLit { lit: syn::Lit::Str(text), .. }) = argument else { return };
+        let text = text.value().to_lowercase();
+        if !["begin", "start", "commit", "end"].iter().any(|word| text.contains(word)) {
+            return;
+        }
+        for statement in tokens::statements(&text) {
+            match statement.words()[..] {
+                ["begin", ..] | ["start", "transaction", ..] => {
+                    self.found.begins = true;
+                    self.begun_in_sql = Some(self.calls.len());
+                }
+                ["commit", ..] | ["end"] | ["end", "transaction"] => {
+                    self.found.commits = true;
+                    let start = self.begun_in_sql.unwrap_or(self.calls.len());
+                    self.found.lent_to.extend(self.calls[start..].iter().map(|(name, _)| name.clone()));
+                }
+                _ => {}
+            }
+        }
+    }
+
+    fn add_wrapper(&mut self, outer: &str, value: &Expr) {
+        let parts: Vec<_> = match value {
+            Expr::Struct(built) => built.fields.iter().map(|field| &field.expr).collect(),
+            Expr::Call(call) => call.args.iter().collect(),
+            Expr::Reference(_) | Expr::Path(_) => vec![value],
+            _ => Vec::new(),
+        };
+        for inner in parts.into_iter().filter_map(variable_in) {
+            if self.taken.contains(&inner) {
+                self.taken.insert(outer.to_owned());
+            }
+            self.wrappers.push((outer.to_owned(), inner));
+        }
     }
 }
 
-fn is_connection(name: &str) -> bool {
-    // SeaORM's `DatabaseConnection` is a pool.
-    (name.ends_with("Connection") && name != "DatabaseConnection")
-        || name.ends_with("Executor")
-        || matches!(name, "Acquire" | "ConnectionTrait" | "GenericClient")
+impl Visit<'_> for Walk {
+    fn visit_local(&mut self, local: &syn::Local) {
+        self.declared = variable_of(&local.pat);
+        visit::visit_local(self, local);
+        if let (Some(variable), Some(init)) = (variable_of(&local.pat), &local.init) {
+            self.add_wrapper(&variable, &init.expr);
+        }
+    }
+
+    fn visit_expr_method_call(&mut self, call: &syn::ExprMethodCall) {
+        self.visit_expr(&call.receiver);
+        let calls = self.calls.len();
+        call.args.iter().for_each(|argument| self.visit_expr(argument));
+        let name = name_of(&call.method);
+        self.add_begin(&name, true, &call.args, calls);
+        self.add_call(&name, Some(&call.receiver), &call.args);
+    }
+
+    fn visit_expr_call(&mut self, call: &syn::ExprCall) {
+        let calls = self.calls.len();
+        visit::visit_expr_call(self, call);
+        if let Expr::Path(callee) = &*call.func {
+            let name = last_word(&callee.path);
+            self.add_begin(&name, false, &call.args, calls);
+            self.add_call(&name, None, &call.args);
+        }
+    }
+
+    fn visit_path_segment(&mut self, segment: &syn::PathSegment) {
+        self.found.installs_hook |= segment.ident == "CommitHook";
+    }
+
+    fn visit_macro(&mut self, call: &syn::Macro) {
+        let code = macro_contents(call).0;
+        if let (true, Some(syn::Stmt::Expr(sql, _))) = (last_word(&call.path) == "query", code.first()) {
+            self.add_sql(sql);
+        }
+        code.iter().for_each(|statement| self.visit_stmt(statement));
+    }
 }
 
-/// Whether the expression is `db.begin(&pool).await?`. The drivers' own `begin` takes no argument.
-pub(super) fn begins_db_cache_transaction(expr: &Expr) -> bool {
+/// The drivers' calls that return an open transaction. `create_transaction` may well be about a payment.
+fn opens_transaction(name: &str) -> bool {
+    name.starts_with("begin_with")
+        || matches!(name, "begin" | "savepoint" | "transaction" | "transaction_with_behavior")
+        || matches!(name.strip_suffix("_transaction"), Some("begin" | "build" | "start" | "unchecked"))
+}
+
+fn closure_in(argument: &Expr) -> Option<&ExprClosure> {
+    if let Expr::Closure(closure) = argument { Some(closure) } else { None }
+}
+
+pub(super) fn variable_of(pattern: &Pat) -> Option<String> {
+    match pattern {
+        Pat::Ident(variable) => Some(name_of(&variable.ident)),
+        Pat::Type(typed) => variable_of(&typed.pat),
+        _ => None,
+    }
+}
+
+/// The variable that an expression such as `&mut *work.tx` or `tx.as_mut()` borrows from.
+fn variable_in(expr: &Expr) -> Option<String> {
     match expr {
-        Expr::Try(inner) => begins_db_cache_transaction(&inner.expr),
-        Expr::Await(inner) => begins_db_cache_transaction(&inner.base),
-        Expr::MethodCall(call) if call.method == "begin" => call.args.len() == 1,
-        Expr::MethodCall(call) => begins_db_cache_transaction(&call.receiver),
-        _ => false,
+        Expr::Path(path) => path.path.get_ident().map(name_of),
+        Expr::Reference(inner) => variable_in(&inner.expr),
+        Expr::Unary(inner) => variable_in(&inner.expr),
+        Expr::Paren(inner) => variable_in(&inner.expr),
+        Expr::Field(field) => variable_in(&field.base),
+        Expr::MethodCall(call) if call.args.is_empty() => variable_in(&call.receiver),
+        _ => None,
     }
-}
-
-pub(super) fn transaction_of_call(call: &ExprMethodCall) -> Option<Transaction> {
-    let method = name_of(&call.method);
-    if method != "commit" && !method.split('_').any(|word| word == "transaction") {
-        return None;
-    }
-    // With Diesel, it is `db.transaction(connection, |connection, tx| ..)`.
-    if let Some(Expr::Closure(body)) = call.args.iter().nth(1)
-        && let Some(Pat::Ident(variable)) = body.inputs.iter().nth(1)
-    {
-        return Some(Transaction::OfDbCache(name_of(&variable.ident)));
-    }
-    Some(Transaction::Commits)
 }

@@ -13,7 +13,8 @@ mod value;
 use self::catalog::Catalog;
 use self::flow::{Flow, Orm};
 use self::value::Value;
-use super::effects::{Effects, Transaction};
+use super::completion::Execution;
+use super::effects::Effects;
 use crate::schema::Schema;
 use crate::source::{FunctionKind, Source};
 
@@ -57,7 +58,7 @@ pub(super) fn read(source: &Source, schema: &mut Schema, effects: &mut [Effects]
         let result = flow.run();
         // The fix belongs to the caller that runs the statement, or whose write runs the hook.
         if matches!(result, Value::Write(_)) || sea::is_hook(function) {
-            own.transaction = Transaction::Unfinished;
+            own.completion.execution = Execution::ByCaller;
         }
         if function.kind == FunctionKind::Macro && unexpanded.contains(&function.name) {
             flow.findings.unknown_write("a call of this macro cannot be expanded");

@@ -18,6 +18,7 @@ use sqlparser::parser::Parser;
 
 use self::bindings::Links;
 pub(super) use self::bindings::{Bound, Returned};
+use super::counters;
 use super::effects::{Doubt, Statement};
 use crate::schema::Schema;
 use crate::tokens::{self, HOLE, after};
@@ -87,7 +88,7 @@ fn read_variant(text: &Text, schema: &Schema) -> Vec<Statement> {
         };
         routines::add_calls(&words, schema, &mut statement);
         if !statement.is_empty() {
-            found.push(Statement { line: text.line, ..statement });
+            found.push(Statement { line: text.line, counters: counters::in_sql(&words), ..statement });
         }
     }
     found

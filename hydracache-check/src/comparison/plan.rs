@@ -1,0 +1,131 @@
+//! Joins the gaps of each responsible function into one finding, with all that it must invalidate.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::fixes::{Fix, fixes};
+use super::written::{self, Link};
+use super::{Gap, Obstacle};
+use crate::program::Program;
+use crate::queries::effects::{Kind, overlap};
+use crate::source::FunctionId;
+
+pub(crate) struct Finding<'a> {
+    /// The function that should invalidate.
+    pub(crate) function: FunctionId,
+    pub(crate) gaps: Vec<&'a Gap<'a>>,
+    pub(crate) obstacle: Option<Obstacle>,
+    /// What the fix mode may write: the part of the fix for the reads without tags by hand.
+    pub(crate) written: Additions,
+    /// The most exact fix for all gaps.
+    pub(crate) exact: Additions,
+    /// The same without the ids of tags by hand.
+    pub(crate) coarse: Additions,
+}
+
+/// What a write and its reads lack.
+#[derive(Clone, Default, PartialEq, Eq)]
+pub(crate) struct Additions {
+    pub(crate) tags: BTreeSet<String>,
+    /// The paths for `all(..)`.
+    pub(crate) functions: BTreeSet<String>,
+    pub(crate) of_reads: BTreeMap<FunctionId, BTreeSet<String>>,
+}
+
+/// In the order of their first statements.
+pub(crate) fn findings<'a>(program: &Program, gaps: &'a [Gap<'a>]) -> Vec<Finding<'a>> {
+    let mut by_function = BTreeMap::<_, Vec<_>>::new();
+    for gap in gaps {
+        by_function.entry(gap.responsible).or_default().push(gap);
+    }
+    let mut all: Vec<_> =
+        by_function.into_iter().map(|(function, gaps)| Finding::of(program, function, gaps)).collect();
+    all.sort_by_cached_key(|finding| {
+        let first = finding.gaps[0];
+        (program.file_of(first.write), first.line, program.names.shortest(finding.function))
+    });
+    all
+}
+
+impl<'a> Finding<'a> {
+    fn of(program: &Program, function: FunctionId, mut gaps: Vec<&'a Gap<'a>>) -> Self {
+        gaps.sort_by_key(|gap| (program.file_of(gap.write), gap.line));
+        let (by_hand, others): (Vec<&Gap>, Vec<&Gap>) =
+            gaps.iter().partition(|gap| program.reads[&gap.owner(program)].has_tags_by_hand);
+        let written = Additions::written(program, &others);
+        let mut exact = written.clone();
+        let mut coarse = written.clone();
+        for gap in by_hand {
+            let choices = fixes(program, gap);
+            exact.add(program, choices.first());
+            coarse.add(program, choices.last());
+        }
+        let obstacle = gaps.iter().filter_map(|gap| gap.obstacle).max();
+        Self { function, gaps, obstacle, written, exact, coarse }
+    }
+
+    /// Whether it only counts up or sets times. Such a write may run with each read.
+    pub(crate) fn is_counter(&self) -> bool {
+        self.gaps.iter().all(|gap| {
+            let Kind::Update(set) = &gap.concern.change.kind else { return false };
+            // A column in a filter, such as `deleted_at`, decides which rows the read has.
+            gap.only_counts && gap.concern.uses.iter().all(|used| !overlap(set, &used.filters))
+        })
+    }
+}
+
+impl Additions {
+    pub(crate) fn is_empty(&self) -> bool {
+        !self.changes_write() && self.of_reads.is_empty()
+    }
+
+    pub(crate) fn changes_write(&self) -> bool {
+        !self.tags.is_empty() || !self.functions.is_empty()
+    }
+
+    /// The part of the fix for these gaps, whose reads have no tags by hand.
+    fn written(program: &Program, gaps: &[&Gap]) -> Self {
+        let mut links = Vec::new();
+        for &gap in gaps {
+            links.extend(gap.concern.uses.iter().map(|used| (gap, written::tags_for(program, gap, used))));
+        }
+        let all: BTreeSet<_> = links.iter().flat_map(|(_, link)| link.of_write.clone()).collect();
+        let mut added = Self::default();
+        for (gap, link) in links {
+            let has =
+                |tag: &str| gap.invalidations(program).any(|write| write.tags.iter().any(|own| own == tag));
+            let link = match link.of_read.split_once(':') {
+                // A write with `posts.topic_id` does not also get `posts.topic_id:{topic}`.
+                Some((name, _)) if all.contains(name) || has(name) => Link::coarse(name.to_owned()),
+                _ => link,
+            };
+            added.tags.extend(link.of_write.into_iter().filter(|tag| !has(tag)));
+            added.add_to_read(program, gap.owner(program), link.of_read);
+        }
+        for read in Vec::from_iter(added.of_reads.keys().copied()) {
+            if let Some(wildcard) = written::wildcard_for(program, &program.reads[&read]) {
+                added.add_to_read(program, read, wildcard);
+            }
+        }
+        added
+    }
+
+    fn add(&mut self, program: &Program, fix: Option<&Fix>) {
+        match fix {
+            Some(Fix::Exact(tags)) => self.tags.extend(tags.iter().cloned()),
+            Some(Fix::SharedTag(tag)) => drop(self.tags.insert(tag.clone())),
+            Some(Fix::AnyRow { read, entity }) => self.add_to_read(program, *read, format!("{entity}:*")),
+            Some(Fix::AllEntries { path }) => drop(self.functions.insert(path.clone())),
+            Some(Fix::NewTag { read, tag }) => {
+                self.tags.insert(tag.clone());
+                self.add_to_read(program, *read, tag.clone());
+            }
+            None => {}
+        }
+    }
+
+    fn add_to_read(&mut self, program: &Program, read: FunctionId, tag: String) {
+        if !program.reads[&read].links.tags().contains(&Some(&tag)) {
+            self.of_reads.entry(read).or_default().insert(tag);
+        }
+    }
+}

@@ -1,0 +1,34 @@
+//! Chooses the tags that the fix mode writes, for a read that has no tags by hand.
+
+use super::Gap;
+use crate::program::{Program, Read, rows_tag};
+use crate::queries::effects::Use;
+
+/// The tags that make a write invalidate one use of a table.
+pub(super) struct Link {
+    pub(super) of_write: Vec<String>,
+    pub(super) of_read: String,
+}
+
+impl Link {
+    pub(super) fn coarse(tag: String) -> Self {
+        Self { of_write: vec![tag.clone()], of_read: tag }
+    }
+}
+
+pub(super) fn tags_for(_program: &Program, _gap: &Gap, used: &Use) -> Link {
+    Link::coarse(rows_tag(&used.table))
+}
+
+/// `user:*`, if the read is a list that relies on the tag of any user. Any other tag would narrow the list.
+pub(super) fn wildcard_for(program: &Program, read: &Read) -> Option<String> {
+    let entity = read.links.entity().filter(|_| read.links.is_list())?;
+    let prefix = format!("{entity}:");
+    let mut writes = program.attributes.writes.values();
+    let by_write =
+        writes.any(|write| write.trusted.is_some() || write.tags.iter().any(|tag| tag.starts_with(&prefix)));
+    // A change feed may report the rows of an entity with a `table`.
+    let by_feed =
+        program.attributes.entities.iter().any(|own| own.entity() == entity && own.table().is_some());
+    (by_write || by_feed).then(|| format!("{entity}:*"))
+}

@@ -1,0 +1,238 @@
+//! The text to insert for an attribute or a tag. It wraps long attributes, because rustfmt does not.
+
+use std::collections::BTreeSet;
+
+use proc_macro2::{Delimiter, LineColumn, Span, TokenStream, TokenTree};
+use syn::spanned::Spanned;
+use syn::{Attribute, Meta};
+
+use super::Places;
+use crate::program::Program;
+use crate::queries::completion::DbCacheTransaction;
+use crate::source::{FunctionId, last_word};
+
+const WIDTH: usize = 100;
+const INDENT: &str = "    ";
+
+pub(super) struct Insertion {
+    pub(super) at: LineColumn,
+    shape: Shape,
+    /// Each is a string literal.
+    tags: Vec<String>,
+}
+
+enum Shape {
+    /// A whole attribute, in front of the text at the position.
+    Attribute { path: String, option: Option<String> },
+    /// `(tags = [..])`, after `#[cached`.
+    Options,
+    /// `tags = [..]`, at the end of an attribute's options.
+    Option(ListEnd),
+    /// More tags, at the end of a list.
+    Tags(ListEnd),
+}
+
+/// What comes before a new last element of a list.
+#[derive(Clone, Copy)]
+enum ListEnd {
+    Empty,
+    Element,
+    Comma,
+}
+
+/// `None` if the function's attribute already has the tags.
+pub(super) fn for_write(
+    program: &Program,
+    places: &Places,
+    write: FunctionId,
+    tags: &BTreeSet<String>,
+) -> Option<Insertion> {
+    let option = at_option(program, write);
+    let mut own: Vec<_> = program.source.functions[write].attributes.iter().collect();
+    own.retain(|attribute| matches!(&*last_word(attribute.path()), "invalidates" | "cache_put"));
+    if let Some(plain) = own.iter().find(|attribute| takes_more_tags(attribute, option.as_deref())) {
+        return into_attribute(plain, tags);
+    }
+    // `unconfirmed` must stay on the last attribute.
+    let first = own.first().map(|attribute| attribute.pound_token.span.start());
+    let at = first.or_else(|| places.start_of(write)).filter(|_| !tags.is_empty())?;
+    let shape = Shape::Attribute { path: places.path_of_attribute(write), option };
+    Some(Insertion { at, shape, tags: tags.iter().map(|tag| format!("{tag:?}")).collect() })
+}
+
+pub(super) fn for_read(program: &Program, read: FunctionId, tags: &BTreeSet<String>) -> Option<Insertion> {
+    into_attribute(program.source.attribute(&program.source.functions[read], "cached")?, tags)
+}
+
+pub(super) fn accepts_tags(program: &Program, read: FunctionId) -> bool {
+    let attribute = program.source.attribute(&program.source.functions[read], "cached");
+    attribute.is_some_and(|attribute| end_of_tags(attribute).is_some())
+}
+
+/// What stands between the parentheses of a new attribute with these targets.
+pub(crate) fn options_of_new_attribute(program: &Program, write: FunctionId, targets: Vec<String>) -> String {
+    Vec::from_iter(targets.into_iter().chain(at_option(program, write))).join(", ")
+}
+
+/// `at = commit(tx)`, if the function has such an attribute or takes a `DbCache` transaction.
+fn at_option(program: &Program, write: FunctionId) -> Option<String> {
+    let attributes = program.source.functions[write].attributes.iter();
+    let mut own =
+        attributes.filter(|attribute| last_word(attribute.path()) == "invalidates").flat_map(options);
+    match (own.find(|option| is_at_commit(option)), program.commits.of_db_cache(write)) {
+        (Some(option), _) => Some(text_of(&option)),
+        (None, Some(DbCacheTransaction::Argument(variable))) => Some(format!("at = commit({variable})")),
+        (None, _) => None,
+    }
+}
+
+/// Whether it is not inside a `cfg_attr`, whose attributes share its brackets.
+pub(super) fn is_unconditional(attribute: &Attribute) -> bool {
+    attribute.bracket_token.span.open().end() == attribute.meta.span().start()
+}
+
+/// Another option, such as `when` or `cache`, could keep a new tag from being invalidated.
+fn takes_more_tags(attribute: &Attribute, at: Option<&str>) -> bool {
+    let (tags, others): (Vec<_>, Vec<_>) =
+        options(attribute).into_iter().partition(|option| is_named(option, "tags"));
+    let others: Vec<_> = others.iter().map(|option| text_of(option)).collect();
+    last_word(attribute.path()) == "invalidates"
+        && is_unconditional(attribute)
+        && matches!(&tags[..], [only] if list_in(only).is_some())
+        && others == Vec::from_iter(at)
+}
+
+fn into_attribute(attribute: &Attribute, tags: &BTreeSet<String>) -> Option<Insertion> {
+    // Another process may have written them since this test was built.
+    let written = attribute.meta.span().source_text().unwrap_or_default();
+    let tags: Vec<_> =
+        tags.iter().map(|tag| format!("{tag:?}")).filter(|tag| !written.contains(tag)).collect();
+    let (at, shape) = end_of_tags(attribute).filter(|_| !tags.is_empty())?;
+    Some(Insertion { at, shape, tags })
+}
+
+/// `None` if its tags are not a list.
+fn end_of_tags(attribute: &Attribute) -> Option<(LineColumn, Shape)> {
+    let Meta::List(all) = &attribute.meta else { return Some((attribute.meta.span().end(), Shape::Options)) };
+    if let Some(tags) = options(attribute).iter().find(|option| is_named(option, "tags")) {
+        let list = list_in(tags)?;
+        let (at, end) = end_of_list(list.span_open(), list.stream());
+        return Some((at, Shape::Tags(end)));
+    }
+    let (at, end) = end_of_list(all.delimiter.span().open(), all.tokens.clone());
+    Some((at, Shape::Option(end)))
+}
+
+fn end_of_list(open: Span, elements: TokenStream) -> (LineColumn, ListEnd) {
+    match elements.into_iter().last() {
+        None => (open.end(), ListEnd::Empty),
+        Some(last) if is_comma(&last) => (last.span().end(), ListEnd::Comma),
+        Some(last) => (last.span().end(), ListEnd::Element),
+    }
+}
+
+fn options(attribute: &Attribute) -> Vec<Vec<TokenTree>> {
+    let Meta::List(all) = &attribute.meta else { return Vec::new() };
+    let tokens: Vec<_> = all.tokens.clone().into_iter().collect();
+    tokens.split(is_comma).filter(|option| !option.is_empty()).map(<[_]>::to_vec).collect()
+}
+
+fn is_comma(token: &TokenTree) -> bool {
+    matches!(token, TokenTree::Punct(sign) if sign.as_char() == ',')
+}
+
+fn is_named(option: &[TokenTree], name: &str) -> bool {
+    matches!(option, [TokenTree::Ident(own), TokenTree::Punct(sign), ..] if own == name && sign.as_char() == '=')
+}
+
+fn is_at_commit(option: &[TokenTree]) -> bool {
+    is_named(option, "at") && matches!(option.get(2), Some(TokenTree::Ident(word)) if word == "commit")
+}
+
+fn list_in(option: &[TokenTree]) -> Option<&proc_macro2::Group> {
+    match option {
+        [_, _, TokenTree::Group(list)] if list.delimiter() == Delimiter::Bracket => Some(list),
+        _ => None,
+    }
+}
+
+fn text_of(option: &[TokenTree]) -> String {
+    let whole = option.first().zip(option.last()).and_then(|(first, last)| first.span().join(last.span()));
+    whole.and_then(|span| span.source_text()).unwrap_or_default()
+}
+
+impl Insertion {
+    /// The new text, with `\n` between its lines. `before` and `after` are the two parts of its line.
+    pub(super) fn text(&self, before: &str, after: &str) -> String {
+        let indent = &before[..before.len() - before.trim_start().len()];
+        let starts_attribute = before.trim_start().starts_with('#');
+        let inner = if starts_attribute { format!("{indent}{INDENT}") } else { indent.to_owned() };
+        let mut text = Wrapped { text: String::new(), column: width_of(before), indent: inner };
+        match &self.shape {
+            Shape::Attribute { path, option } => return self.attribute(path, option.as_deref(), indent),
+            Shape::Options => text.add_list(("(tags = [", "])"), &self.tags, after, ""),
+            Shape::Option(end) => text.add_after(*end, ("tags = [", "]"), &self.tags, after),
+            Shape::Tags(end) => text.add_after(*end, ("", ""), &self.tags, after),
+        }
+        text.text
+    }
+
+    fn attribute(&self, path: &str, option: Option<&str>, indent: &str) -> String {
+        let last = option.map(|option| format!(", {option}")).unwrap_or_default();
+        let line = format!("#[{path}(tags = [{}]{last})]", self.tags.join(", "));
+        if width_of(indent) + width_of(&line) <= WIDTH {
+            return format!("{line}\n{indent}");
+        }
+        let inner = format!("{indent}{INDENT}");
+        let mut tags = Wrapped { text: String::new(), column: width_of(&inner), indent: inner.clone() };
+        tags.add_list(("", ""), &self.tags, ",", "");
+        format!("#[{path}(tags = [\n{inner}{},\n{indent}]{last})]\n{indent}", tags.text)
+    }
+}
+
+/// Text that continues on a new line where it would get too wide.
+struct Wrapped {
+    text: String,
+    column: usize,
+    indent: String,
+}
+
+impl Wrapped {
+    fn add_after(&mut self, end: ListEnd, brackets: (&str, &str), tags: &[String], after: &str) {
+        match end {
+            ListEnd::Empty => self.add_list(brackets, tags, after, ""),
+            ListEnd::Element => {
+                self.push(",");
+                self.add_list(brackets, tags, after, " ");
+            }
+            ListEnd::Comma => self.add_list((brackets.0, &format!("{},", brackets.1)), tags, after, " "),
+        }
+    }
+
+    /// `after` is what follows on the line, and `space` what separates the first tag from the text before.
+    fn add_list(&mut self, (open, close): (&str, &str), tags: &[String], after: &str, space: &str) {
+        for (at, tag) in tags.iter().enumerate() {
+            let (space, open) = if at == 0 { (space, open) } else { (" ", "") };
+            let (close, after) = if at + 1 == tags.len() { (close, after.trim_end()) } else { (",", "") };
+            let word = format!("{open}{tag}{close}");
+            let end = self.column + space.len() + width_of(&word) + width_of(after);
+            if end > WIDTH && !space.is_empty() {
+                self.text.push('\n');
+                self.column = 0;
+                self.push(&self.indent.clone());
+            } else {
+                self.push(space);
+            }
+            self.push(&word);
+        }
+    }
+
+    fn push(&mut self, text: &str) {
+        self.text.push_str(text);
+        self.column += width_of(text);
+    }
+}
+
+fn width_of(text: &str) -> usize {
+    text.chars().map(|letter| if letter == '\t' { INDENT.len() } else { 1 }).sum()
+}

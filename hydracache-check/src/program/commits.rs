@@ -1,0 +1,177 @@
+//! Follows transactions from function to function.
+//!
+//! It gives two kinds of answer. What is certain can fail an attribute by hand. What is only possible decides
+//! where the fix goes, because an attribute further out is never too early.
+
+use std::collections::BTreeSet;
+
+use super::graph::{Graph, reachable};
+use crate::queries::completion::{Connection, DbCacheTransaction, Execution, Transaction};
+use crate::queries::effects::Effects;
+use crate::source::{FunctionId, Source};
+
+/// How a callee certainly comes to be inside a transaction of its caller.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Lending {
+    /// The caller commits that transaction.
+    Own,
+    /// The caller has it from its own caller, or returns it.
+    PassedOn,
+}
+
+pub(crate) struct Commits<'a> {
+    source: &'a Source,
+    effects: &'a [Effects],
+    /// The functions that begin a transaction and return it, by themselves or through callees.
+    returning: BTreeSet<FunctionId>,
+    /// The functions that commit for their caller, or around its closure.
+    finishing: BTreeSet<FunctionId>,
+    certainly_inside: BTreeSet<FunctionId>,
+    possibly_inside: BTreeSet<FunctionId>,
+    /// The functions that send statements, by themselves or through callees.
+    running: BTreeSet<FunctionId>,
+    has_hook: bool,
+}
+
+impl<'a> Commits<'a> {
+    pub(super) fn of(source: &'a Source, effects: &'a [Effects], graph: &Graph) -> Self {
+        let all = || 0..effects.len();
+        let part = |id: FunctionId| &effects[id].completion.transaction;
+        let callers = |id: FunctionId| graph.callers[id].iter().copied();
+        let takes_work =
+            |id: FunctionId| effects[id].completion.takes_code || part(id).takes != Connection::None;
+        let finishes =
+            |id: FunctionId| part(id).commits && (!part(id).begins || effects[id].completion.takes_code);
+        let mut commits = Self {
+            source,
+            effects,
+            returning: reachable(all().filter(|&id| part(id).is_returned && part(id).begins), |id| {
+                callers(id).filter(|&caller| part(caller).is_returned)
+            }),
+            finishing: reachable(all().filter(|&id| finishes(id)), |id| {
+                callers(id).filter(|&caller| !part(caller).begins && takes_work(caller))
+            }),
+            certainly_inside: BTreeSet::new(),
+            possibly_inside: BTreeSet::new(),
+            running: reachable(
+                all().filter(|&id| effects[id].completion.execution == Execution::Runs),
+                callers,
+            ),
+            has_hook: all().any(|id| part(id).installs_hook),
+        };
+        commits.add_inside(graph);
+        commits
+    }
+
+    fn add_inside(&mut self, graph: &Graph) {
+        let mut callees = vec![Vec::new(); self.effects.len()];
+        let mut certain = Vec::new();
+        let mut possible = Vec::new();
+        for (callee, callers) in graph.callers.iter().enumerate() {
+            for &caller in callers {
+                callees[caller].push(callee);
+                if self.lending(caller, callee) == Some(Lending::Own) {
+                    certain.push(callee);
+                }
+            }
+        }
+        for (caller, callees) in callees.iter().enumerate() {
+            let has_transaction = self.has_transaction(caller);
+            possible.extend(callees.iter().filter(|&&callee| self.may_lend(caller, has_transaction, callee)));
+        }
+        let lent = |caller: FunctionId| callees[caller].iter().copied();
+        self.certainly_inside = reachable(certain, |caller| {
+            Vec::from_iter(lent(caller).filter(|&callee| self.lending(caller, callee).is_some()))
+        });
+        self.possibly_inside = reachable(possible, |caller| {
+            Vec::from_iter(lent(caller).filter(|&callee| self.may_lend(caller, true, callee)))
+        });
+    }
+
+    pub(crate) fn lending(&self, caller: FunctionId, callee: FunctionId) -> Option<Lending> {
+        let name = &self.source.functions[callee].name;
+        let takes_one = self.part(callee).takes != Connection::None;
+        if self.returning.contains(&callee) {
+            Some(if self.returning.contains(&caller) { Lending::PassedOn } else { Lending::Own })
+        } else if !takes_one || self.finishing.contains(&callee) {
+            None
+        } else if self.part(caller).lent_to.contains(name) {
+            Some(Lending::Own)
+        } else if self.part(caller).passed_to.contains(name) {
+            Some(Lending::PassedOn)
+        } else {
+            None
+        }
+    }
+
+    fn may_lend(&self, caller: FunctionId, has_transaction: bool, callee: FunctionId) -> bool {
+        let name = &self.source.functions[callee].name;
+        let own = self.part(caller);
+        match self.part(callee).takes {
+            // Behind `impl Executor`, an attribute cannot ask a connection whether it is in a transaction.
+            Connection::Generic => has_transaction || own.acquires || own.takes == Connection::Single,
+            Connection::Single | Connection::Transaction => has_transaction,
+            Connection::None => {
+                own.lent_to.contains(name) || (has_transaction && !own.begins && own.passed_to.contains(name))
+            }
+        }
+    }
+
+    fn has_transaction(&self, id: FunctionId) -> bool {
+        self.part(id).takes == Connection::Transaction || self.opens(id) || self.closes(id)
+    }
+
+    pub(crate) fn is_certainly_inside(&self, id: FunctionId) -> bool {
+        self.certainly_inside.contains(&id)
+    }
+
+    pub(crate) fn is_possibly_inside(&self, id: FunctionId) -> bool {
+        self.possibly_inside.contains(&id)
+    }
+
+    /// Whether a transaction is still open when the function returns.
+    pub(crate) fn leaves_open(&self, id: FunctionId) -> bool {
+        let part = self.part(id);
+        if part.takes == Connection::Transaction {
+            // What it begins on a transaction is only a savepoint.
+            part.begins || !self.closes(id)
+        } else {
+            self.returning.contains(&id) || (self.opens(id) && !self.closes(id))
+        }
+    }
+
+    fn opens(&self, id: FunctionId) -> bool {
+        let opens_for_caller = |callee: &FunctionId| {
+            self.returning.contains(callee) || (self.part(*callee).begins && !self.closes(*callee))
+        };
+        self.part(id).begins || self.effects[id].callees.iter().any(opens_for_caller)
+    }
+
+    /// Whether it commits, by itself or through a helper.
+    pub(crate) fn closes(&self, id: FunctionId) -> bool {
+        self.part(id).commits || !self.effects[id].callees.is_disjoint(&self.finishing)
+    }
+
+    pub(crate) fn runs_statements(&self, id: FunctionId) -> bool {
+        self.running.contains(&id)
+    }
+
+    /// Its `DbCache` transaction, including one that a helper begins for it.
+    pub(crate) fn of_db_cache(&self, id: FunctionId) -> Option<&'a DbCacheTransaction> {
+        let helpers = self.effects[id].callees.iter().filter(|&&callee| {
+            self.returning.contains(&callee) || self.effects[callee].completion.takes_code
+        });
+        let mut of_helpers = helpers.filter_map(|&helper| self.part(helper).of_db_cache.as_ref());
+        let own = self.part(id).of_db_cache.as_ref();
+        own.or_else(|| of_helpers.find(|found| matches!(found, DbCacheTransaction::Begun(_))))
+    }
+
+    /// Whether `CommitHook` delays the function's attributes until the commit.
+    pub(crate) fn is_hooked(&self, id: FunctionId) -> bool {
+        self.has_hook && !self.source.functions[id].is_async()
+    }
+
+    fn part(&self, id: FunctionId) -> &'a Transaction {
+        &self.effects[id].completion.transaction
+    }
+}

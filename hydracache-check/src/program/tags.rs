@@ -1,0 +1,66 @@
+//! The tags that the fix mode writes. They are named after the schema, so each run can prove them again.
+//!
+//! | tag | on a read | on a write |
+//! |---|---|---|
+//! | `posts.topic_id:{topic}` | it selects rows by this argument | its rows had or get this value |
+//! | `posts.topic_id` | the same read | it does not know the value |
+//! | `posts.rows` | any other use of the table | it concerns such a read |
+
+use std::collections::BTreeMap;
+
+use crate::queries::effects::Effects;
+use crate::schema::Schema;
+
+const ROWS: &str = "rows";
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) struct SchemaTag<'t> {
+    /// As the tag spells it.
+    pub(crate) table: &'t str,
+    /// `None` for `rows`.
+    pub(crate) column: Option<&'t str>,
+    /// What follows the colon, such as `{topic}`.
+    pub(crate) id: Option<&'t str>,
+}
+
+/// Tells the tags of the fix mode from tags by hand.
+pub(crate) struct SchemaTags<'a> {
+    schema: &'a Schema,
+    /// Each table, by its spelling in a tag. A program without a schema has tables too.
+    tables: BTreeMap<String, &'a str>,
+}
+
+impl<'a> SchemaTags<'a> {
+    pub(super) fn of(schema: &'a Schema, effects: &'a [Effects]) -> Self {
+        let uses = effects.iter().flat_map(|own| &own.statements).flat_map(|statement| &statement.uses);
+        let names = schema.tables.keys().chain(uses.map(|used| &used.table));
+        Self { schema, tables: names.map(|table| (spelling(table), &**table)).collect() }
+    }
+
+    /// `None` for a tag by hand, such as `posts.detail:{id}` if there is no such column.
+    pub(crate) fn parse<'t>(&self, tag: &'t str) -> Option<SchemaTag<'t>> {
+        let (name, id) = match tag.split_once(':') {
+            Some((name, id)) => (name, Some(id)),
+            None => (tag, None),
+        };
+        let (table, column) = name.split_once('.')?;
+        let in_schema = self.tables.get(table)?;
+        if column == ROWS && id.is_none() {
+            Some(SchemaTag { table, column: None, id })
+        } else if self.schema.has_column(in_schema, column) {
+            Some(SchemaTag { table, column: Some(column), id })
+        } else {
+            None
+        }
+    }
+}
+
+/// The tag for any use of the table.
+pub(crate) fn rows_tag(table: &str) -> String {
+    format!("{}.{ROWS}", spelling(table))
+}
+
+/// A quoted name may have a colon or a brace, which mean something in a template.
+fn spelling(table: &str) -> String {
+    table.replace(|letter: char| !letter.is_alphanumeric(), "_")
+}

@@ -1,0 +1,289 @@
+//! Decides whether a closure or an `async` block has finished when its function returns.
+//!
+//! The walk goes backwards through a body, so at each `let` it already knows what happens to the variable.
+
+use std::cell::RefCell;
+use std::collections::HashMap;
+
+use proc_macro2::LineColumn;
+use syn::visit::{self, Visit};
+use syn::{Block, Expr, ExprCall, ExprMethodCall, Pat, ReturnType, Stmt};
+
+use super::scope::{Scope, has_type};
+use super::tasks::{Runner, is_closure_type, is_future_type, runner_named};
+use super::transactions::variable_of;
+use crate::source::{FunctionId, last_word, macro_contents, name_of, words};
+
+/// What happens to a value, in case it is a closure or a future. The worst of its uses counts.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Fate {
+    /// It is called or awaited.
+    Finishes,
+    Unknown,
+    /// The value of a statement, such as the handle of a task.
+    Dropped,
+    Returned,
+    /// It is stored, or runs in a task.
+    Outlives,
+}
+
+/// What each function does with the closures and futures that it takes. `None` for any other parameter.
+#[derive(Default)]
+pub(super) struct Parameters(RefCell<HashMap<FunctionId, Vec<Option<Fate>>>>);
+
+/// The closures and `async` blocks of one body that may not finish, by their first token.
+pub(super) struct Closures(HashMap<LineColumn, Fate>);
+
+impl Closures {
+    pub(super) fn of(scope: &Scope, parameters: &Parameters) -> Self {
+        Self(Walk::through(scope, parameters).unfinished)
+    }
+
+    /// `Finishes`, `Unknown` or `Outlives`.
+    pub(super) fn fate_of(&self, expr: &Expr) -> Fate {
+        start_of(expr).and_then(|start| self.0.get(&start).copied()).unwrap_or(Fate::Finishes)
+    }
+}
+
+impl Parameters {
+    fn fate(&self, caller: &Scope, callee: FunctionId, position: usize) -> Option<Fate> {
+        if !self.0.borrow().contains_key(&callee) {
+            self.add(caller, callee);
+        }
+        self.0.borrow()[&callee].get(position).copied().flatten()
+    }
+
+    fn add(&self, caller: &Scope, id: FunctionId) {
+        let function = caller.index.function(id);
+        let mut scope = Scope::new(caller.index, function);
+        let mut names = Vec::new();
+        scope.declare_parameters();
+        for input in function.signature.iter().flat_map(|signature| &signature.inputs) {
+            let name = if let syn::FnArg::Typed(typed) = input { variable_of(&typed.pat) } else { None };
+            let variable = scope.variables.iter().find(|variable| Some(&variable.name) == name.as_ref());
+            names.push(name.filter(|_| variable.is_some_and(|variable| has_type(&variable.types, is_code))));
+        }
+        // A recursive call finds this.
+        self.0
+            .borrow_mut()
+            .insert(id, names.iter().map(|name| name.as_ref().map(|_| Fate::Unknown)).collect());
+        if names.iter().all(Option::is_none) {
+            return;
+        }
+        // A function that is `async` or has a result may wait for its task through a channel.
+        let cannot_wait = !function.is_async()
+            && function.signature.as_ref().is_some_and(|own| matches!(own.output, ReturnType::Default));
+        let uses = Walk::through(&scope, self).uses;
+        let fate_of = |name: &String| match uses.get(name) {
+            Some(Fate::Finishes) => Fate::Finishes,
+            Some(Fate::Outlives) if cannot_wait => Fate::Outlives,
+            _ => Fate::Unknown,
+        };
+        self.0.borrow_mut().insert(id, names.iter().map(|name| name.as_ref().map(fate_of)).collect());
+    }
+}
+
+pub(super) fn is_code(type_name: &str) -> bool {
+    is_closure_type(type_name) || is_future_type(type_name)
+}
+
+struct Walk<'a> {
+    scope: &'a Scope<'a>,
+    parameters: &'a Parameters,
+    /// The fate of each variable in the code that follows.
+    uses: HashMap<String, Fate>,
+    /// The worst fate of the closures and blocks around the current expression.
+    around: Fate,
+    unfinished: HashMap<LineColumn, Fate>,
+}
+
+impl<'a> Walk<'a> {
+    fn through(scope: &'a Scope<'a>, parameters: &'a Parameters) -> Self {
+        let mut walk = Self {
+            scope,
+            parameters,
+            uses: HashMap::new(),
+            around: Fate::Finishes,
+            unfinished: HashMap::new(),
+        };
+        walk.block(&scope.function.body, Fate::Returned);
+        walk
+    }
+
+    fn block(&mut self, block: &Block, fate: Fate) {
+        for (from_end, statement) in block.stmts.iter().rev().enumerate() {
+            match statement {
+                Stmt::Expr(expr, None) if from_end == 0 => self.value(expr, fate),
+                Stmt::Expr(expr, _) => self.value(expr, Fate::Dropped),
+                Stmt::Local(syn::Local { pat, init: Some(init), .. }) => {
+                    init.diverge.iter().for_each(|(_, otherwise)| self.value(otherwise, Fate::Dropped));
+                    self.binding(pat, &init.expr);
+                }
+                Stmt::Macro(call) => self.macro_call(&call.mac, Fate::Dropped),
+                _ => {}
+            }
+        }
+    }
+
+    fn binding(&mut self, pattern: &Pat, value: &Expr) {
+        let fate = variable_of(pattern).and_then(|name| self.uses.remove(&name));
+        self.value(value, fate.unwrap_or(Fate::Unknown));
+    }
+
+    fn value(&mut self, expr: &Expr, fate: Fate) {
+        match expr {
+            Expr::Closure(_) | Expr::Async(_) => self.code(expr, fate, Fate::Finishes),
+            Expr::Path(path) => {
+                if let Some(name) = path.path.get_ident() {
+                    let worst = self.uses.entry(name_of(name)).or_insert(Fate::Finishes);
+                    *worst = fate.max(self.around).max(*worst);
+                }
+            }
+            Expr::Await(future) => self.value(&future.base, Fate::Finishes),
+            Expr::Call(call) => self.call(call, fate),
+            Expr::MethodCall(call) => self.method_call(call, fate),
+            Expr::Macro(call) => self.macro_call(&call.mac, fate),
+            Expr::Block(inner) => self.block(&inner.block, fate),
+            Expr::Try(inner) => self.value(&inner.expr, fate),
+            Expr::Paren(inner) => self.value(&inner.expr, fate),
+            Expr::Group(inner) => self.value(&inner.expr, fate),
+            Expr::Reference(inner) => self.value(&inner.expr, fate),
+            Expr::Array(list) => list.elems.iter().for_each(|part| self.value(part, fate)),
+            Expr::Tuple(list) => list.elems.iter().for_each(|part| self.value(part, fate)),
+            Expr::Struct(built) => built.fields.iter().for_each(|field| self.value(&field.expr, fate)),
+            Expr::ForLoop(each) => {
+                self.block(&each.body, Fate::Dropped);
+                self.binding(&each.pat, &each.expr);
+            }
+            _ => visit::visit_expr(self, expr),
+        }
+    }
+
+    /// A closure or an `async` block. `result` is the fate of what the closure returns.
+    fn code(&mut self, expr: &Expr, fate: Fate, result: Fate) {
+        let is_async_closure = matches!(expr, Expr::Closure(closure) if closure.asyncness.is_some());
+        let fate = match (if is_async_closure { fate.max(result) } else { fate }, expr) {
+            (Fate::Returned, Expr::Closure(_)) if self.is_returned_inside_a_value() => Fate::Outlives,
+            (Fate::Returned | Fate::Dropped, _) => Fate::Unknown,
+            (other, _) => other,
+        };
+        if fate != Fate::Finishes {
+            self.unfinished.extend(start_of(expr).map(|start| (start, fate)));
+        }
+        let outside = self.around;
+        self.around = outside.max(fate);
+        match expr {
+            Expr::Closure(closure) => self.value(&closure.body, result),
+            Expr::Async(future) => self.block(&future.block, Fate::Unknown),
+            _ => {}
+        }
+        self.around = outside;
+    }
+
+    /// As in a router. The caller may well run a closure that it gets directly.
+    fn is_returned_inside_a_value(&self) -> bool {
+        self.around == Fate::Finishes && !has_type(&self.scope.returned_types(), is_closure_type)
+    }
+
+    fn call(&mut self, call: &ExprCall, fate: Fate) {
+        let Expr::Path(callee) = &*call.func else {
+            self.code_or_value(&call.func, Fate::Finishes, fate);
+            return call.args.iter().for_each(|argument| self.value(argument, Fate::Unknown));
+        };
+        // The variable may be a closure that only returns a future.
+        self.value(&call.func, if fate == Fate::Outlives { fate } else { Fate::Finishes });
+        let callees = self.scope.functions_at(&words(&callee.path), Some(call.args.len()));
+        let runner = runner_named(&last_word(&callee.path), call.args.len());
+        for (position, argument) in call.args.iter().enumerate() {
+            self.argument(argument, self.in_callees(&callees, position), runner, fate);
+        }
+    }
+
+    fn method_call(&mut self, call: &ExprMethodCall, fate: Fate) {
+        let name = name_of(&call.method);
+        if let ("push" | "push_back" | "insert", Expr::Path(list)) = (&*name, &*call.receiver) {
+            let of_list = self.uses.get(&last_word(&list.path)).copied().unwrap_or(Fate::Unknown);
+            return call.args.iter().for_each(|argument| self.value(argument, of_list));
+        }
+        let callees = self.scope.index.methods(&name, call.args.len() + 1);
+        let runner = match &*call.receiver {
+            receiver if name == "run" && builds_transaction(receiver) => Runner::Calls,
+            _ => runner_named(&name, call.args.len()),
+        };
+        for (position, argument) in call.args.iter().enumerate() {
+            self.argument(argument, self.in_callees(callees, position + 1), runner, fate);
+        }
+        let is_finished = fate == Fate::Finishes || name == "join";
+        self.value(&call.receiver, if is_finished { Fate::Finishes } else { Fate::Unknown });
+    }
+
+    fn in_callees(&self, callees: &[FunctionId], position: usize) -> Option<Fate> {
+        callees.iter().filter_map(|&callee| self.parameters.fate(self.scope, callee, position)).max()
+    }
+
+    /// `own` is what the program's function does with the argument, and `of_call` the fate of its result.
+    fn argument(&mut self, argument: &Expr, own: Option<Fate>, runner: Runner, of_call: Fate) {
+        let if_awaited = if of_call == Fate::Finishes { Fate::Finishes } else { Fate::Unknown };
+        let unless_spawned = if of_call == Fate::Outlives { Fate::Unknown } else { Fate::Finishes };
+        let (fate, result) = match (own, runner) {
+            (Some(Fate::Finishes), _) => (unless_spawned, Fate::Finishes),
+            (Some(fate), _) => (fate, Fate::Finishes),
+            (None, Runner::Wraps) => (of_call, Fate::Finishes),
+            (None, Runner::Calls) => (unless_spawned, if_awaited),
+            (None, Runner::Blocks) => (Fate::Finishes, Fate::Finishes),
+            (None, Runner::Spawns) if of_call == Fate::Dropped => (Fate::Outlives, Fate::Finishes),
+            (None, Runner::Spawns | Runner::RunsIfAwaited) => (if_awaited, Fate::Finishes),
+            (None, Runner::Routes) if matches!(argument, Expr::Closure(_)) => {
+                (Fate::Outlives, Fate::Finishes)
+            }
+            (None, Runner::Routes | Runner::Unknown) => (Fate::Unknown, Fate::Finishes),
+        };
+        self.code_or_value(argument, fate, result);
+    }
+
+    fn code_or_value(&mut self, expr: &Expr, fate: Fate, result: Fate) {
+        match expr {
+            Expr::Paren(inner) => self.code_or_value(&inner.expr, fate, result),
+            Expr::Closure(_) => self.code(expr, fate, result),
+            _ => self.value(expr, fate),
+        }
+    }
+
+    fn macro_call(&mut self, call: &syn::Macro, fate: Fate) {
+        let fate = match &*last_word(&call.path) {
+            "join" | "try_join" | "select" => Fate::Finishes,
+            "vec" | "pin" => fate,
+            _ => Fate::Unknown,
+        };
+        for statement in macro_contents(call).0.iter().rev() {
+            match statement {
+                Stmt::Expr(expr, _) => self.value(expr, fate),
+                other => self.visit_stmt(other),
+            }
+        }
+    }
+}
+
+impl Visit<'_> for Walk<'_> {
+    fn visit_expr(&mut self, expr: &Expr) {
+        self.value(expr, Fate::Unknown);
+    }
+
+    fn visit_block(&mut self, block: &Block) {
+        self.block(block, Fate::Unknown);
+    }
+}
+
+/// Whether it is Diesel's `connection.build_transaction().serializable()`.
+fn builds_transaction(receiver: &Expr) -> bool {
+    let Expr::MethodCall(call) = receiver else { return false };
+    call.method == "build_transaction" || builds_transaction(&call.receiver)
+}
+
+fn start_of(expr: &Expr) -> Option<LineColumn> {
+    match expr {
+        Expr::Closure(closure) => Some(closure.inputs_begin.span.start()),
+        Expr::Async(future) => Some(future.async_token.span.start()),
+        _ => None,
+    }
+}

@@ -1,0 +1,54 @@
+//! Collects what tells whether a function's writes are committed when it returns.
+
+use super::closures::{Parameters, is_code};
+use super::connections::Connections;
+use super::scope::{Scope, has_type};
+use super::tasks::{is_closure_type, is_future_type, may_run_statements};
+use super::transactions;
+use crate::queries::completion::{Completion, Execution};
+
+/// What has been found out about types and callees, for all bodies.
+#[derive(Default)]
+pub(super) struct Known {
+    connections: Connections,
+    pub(super) parameters: Parameters,
+}
+
+/// `scope` must have only the parameters. The walk through the body adds the possible tasks.
+pub(super) fn read(scope: &Scope, known: &Known) -> Completion {
+    Completion {
+        transaction: transactions::read(scope, &known.connections),
+        execution: execution(scope),
+        possible_tasks: Vec::new(),
+        takes_code: scope.variables.iter().any(|parameter| has_type(&parameter.types, is_code)),
+    }
+}
+
+fn execution(scope: &Scope) -> Execution {
+    let function = scope.function;
+    let returned = scope.returned_types();
+    let takes_builder =
+        scope.variables.iter().any(|parameter| has_type(&parameter.types, |name| name == "QueryBuilder"));
+    if function.signature.is_none() || takes_builder {
+        Execution::ByCaller
+    } else if has_type(&returned, is_closure_type) {
+        Execution::ReturnsClosure
+    } else if !function.is_async() && has_type(&returned, is_query_type) {
+        Execution::ByCaller
+    } else if !function.is_async() && has_type(&returned, is_lazy_type) {
+        Execution::Lazy
+    } else if may_run_statements(function) {
+        Execution::Runs
+    } else {
+        Execution::Unknown
+    }
+}
+
+fn is_lazy_type(name: &str) -> bool {
+    is_future_type(name) || name.ends_with("Stream") || name == "Iterator"
+}
+
+fn is_query_type(name: &str) -> bool {
+    matches!(name, "str" | "Query" | "QueryAs" | "QueryScalar" | "QueryBuilder" | "RawSql" | "SqlQuery")
+        || name.ends_with("Statement")
+}

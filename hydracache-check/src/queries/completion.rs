@@ -1,0 +1,64 @@
+//! What tells whether a function's writes are committed when it returns.
+
+use super::effects::{Names, Task};
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Completion {
+    pub(crate) transaction: Transaction,
+    pub(crate) execution: Execution,
+    /// Closures, `async` blocks and loops that may or may not be tasks.
+    pub(crate) possible_tasks: Vec<Task>,
+    /// It takes a closure or a future.
+    pub(crate) takes_code: bool,
+}
+
+/// Whether a function runs its own statements.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Execution {
+    #[default]
+    Runs,
+    /// None of its calls is known to run a statement, so it may only prepare one.
+    Unknown,
+    /// It is a constant or an ORM's hook, or it returns a query.
+    ByCaller,
+    ReturnsClosure,
+    /// It returns a future, a stream or an iterator, and is not `async`.
+    Lazy,
+}
+
+/// A function's part in a database transaction.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Transaction {
+    pub(crate) takes: Connection,
+    pub(crate) begins: bool,
+    pub(crate) commits: bool,
+    pub(crate) is_returned: bool,
+    /// It takes a single connection out of a pool.
+    pub(crate) acquires: bool,
+    pub(crate) of_db_cache: Option<DbCacheTransaction>,
+    /// The names of the calls that get the transaction which it commits.
+    pub(crate) lent_to: Names,
+    /// The names of the calls that get the connection which it takes.
+    pub(crate) passed_to: Names,
+    /// It mentions `CommitHook`, with which a blocking write invalidates at Diesel's commit.
+    pub(crate) installs_hook: bool,
+}
+
+/// What a value contains, at any depth. A later variant is more likely to be in a transaction.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Connection {
+    /// Nothing, or a pool.
+    #[default]
+    None,
+    /// A pool or a connection, such as `impl Executor`.
+    Generic,
+    Single,
+    Transaction,
+}
+
+/// A transaction that invalidates at its commit, and the variable that holds it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum DbCacheTransaction {
+    Argument(String),
+    Begun(String),
+}

@@ -1,0 +1,178 @@
+//! Words the fixes of a finding, and why the fix mode does not write them.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::join;
+use crate::comparison::{Additions, Finding, Obstacle};
+use crate::edit::{self, Places, Refusal, Unwritable};
+use crate::program::Program;
+use crate::queries::completion::DbCacheTransaction;
+use crate::queries::effects::Kind;
+use crate::source::FunctionId;
+
+pub(super) fn lines(
+    program: &Program,
+    places: &Places,
+    finding: &Finding,
+    refusal: Option<Refusal>,
+) -> Vec<String> {
+    let advice = Advice { program, places, finding };
+    let mut lines = Vec::from_iter(refusal.and_then(|refusal| advice.reason(refusal)));
+    if finding.is_counter() {
+        lines.push(
+            "this is a counter or a time. If it changes with each read, an invalidation leaves no hits"
+                .to_owned(),
+        );
+        lines.push(format!("fix, if it may lag: {}", advice.allow_counter()));
+        lines.extend(advice.steps("or, if it must be exact", &finding.exact));
+    } else {
+        lines.extend(advice.steps("fix", &finding.exact));
+    }
+    if finding.coarse != finding.exact {
+        lines.extend(advice.steps("or, with more reloads", &finding.coarse));
+    }
+    lines
+}
+
+struct Advice<'a> {
+    program: &'a Program<'a>,
+    places: &'a Places<'a>,
+    finding: &'a Finding<'a>,
+}
+
+impl Advice<'_> {
+    fn reason(&self, refusal: Refusal) -> Option<String> {
+        match refusal {
+            Refusal::Obstacle(obstacle) => Some(self.obstacle(obstacle)),
+            Refusal::Unwritable(function, why) => {
+                let why = match why {
+                    Unwritable::FromMacro => "it comes from a macro",
+                    Unwritable::NoDependency => "its crate does not always depend on `hydracache`",
+                    Unwritable::HasVariant => "it has a variant for another `cfg`, which needs tags too",
+                    Unwritable::NoList => "its `tags` are not a list",
+                };
+                Some(format!("the fix mode cannot change {}: {why}", self.name(function)))
+            }
+            Refusal::Counter | Refusal::TagsByHand => None,
+        }
+    }
+
+    fn obstacle(&self, obstacle: Obstacle) -> String {
+        let name = self.name(self.finding.function);
+        match obstacle {
+            Obstacle::Task => {
+                "the write runs in a task, a stored closure or a worker's loop, so it must be invalidated there"
+                    .to_owned()
+            }
+            Obstacle::PossibleTask => {
+                format!("the write is in a closure, an `async` block or a loop that may not end with {name}")
+            }
+            Obstacle::MayNotRun => format!("{name} has no call that is known to run a statement"),
+            Obstacle::Lazy => format!("{name} returns a future or a stream, so it may return before the write"),
+            Obstacle::NotRun => format!("{name} leaves the statement to its caller, which was not found"),
+            Obstacle::NotCommitted => format!("{name} has a transaction, and the caller that commits it was not found"),
+            Obstacle::Main => format!("an attribute on {name} would invalidate only at the program's end"),
+            Obstacle::Cached => format!("{name} is cached, so an attribute would also invalidate on each hit"),
+            Obstacle::BeginsWithDbCache => {
+                format!("{name} begins a `DbCache` transaction, whose outbox an attribute would bypass")
+            }
+        }
+    }
+
+    /// The exception, and a `ttl` for each read that would otherwise never catch up.
+    fn allow_counter(&self) -> String {
+        let mut columns = BTreeSet::new();
+        let mut endless = BTreeSet::new();
+        for gap in &self.finding.gaps {
+            let Kind::Update(set) = &gap.concern.change.kind else { continue };
+            columns.extend(set.iter().map(|column| format!("{}.{column}", gap.concern.change.table)));
+            let read = gap.owner(self.program);
+            if self.program.reads[&read].site.ttl().is_none() {
+                endless.insert(self.name(read));
+            }
+        }
+        let exceptions = join(columns.iter().map(|column| format!(".allow_column({column:?}, \"why\")")), "");
+        if endless.is_empty() {
+            format!("add `{exceptions}` to the check")
+        } else {
+            format!("add `{exceptions}` to the check, and a `ttl` to {}", join(endless, ", "))
+        }
+    }
+
+    /// One line for the write, and one for each group of reads that get the same tags.
+    fn steps(&self, label: &str, additions: &Additions) -> Vec<String> {
+        let mut steps = Vec::new();
+        if additions.changes_write() {
+            steps.push(self.step_of_write(additions));
+        }
+        let mut reads = BTreeMap::<_, BTreeSet<_>>::new();
+        for (&read, tags) in &additions.of_reads {
+            reads.entry(tags).or_default().insert(self.name(read));
+        }
+        for (tags, names) in reads {
+            steps.push(format!("add `{}` to the tags of {}", literals(tags), join(names, ", ")));
+        }
+        let steps = steps.into_iter().enumerate();
+        steps
+            .map(|(at, step)| if at == 0 { format!("{label}: {step}") } else { format!("  and {step}") })
+            .collect()
+    }
+
+    fn step_of_write(&self, additions: &Additions) -> String {
+        let function = self.finding.function;
+        let name = self.name(function);
+        let mut targets: Vec<_> = additions.functions.iter().map(|path| format!("all({path})")).collect();
+        if !additions.tags.is_empty() {
+            targets.push(format!("tags = [{}]", literals(&additions.tags)));
+        }
+        let path = self.places.path_of_attribute(function);
+        let plain = format!("`#[{path}({})]`", targets.join(", "));
+        let own = format!("`#[{path}({})]`", edit::options_of_new_attribute(self.program, function, targets));
+        match (self.finding.obstacle, self.program.commits.of_db_cache(function)) {
+            (Some(Obstacle::BeginsWithDbCache), Some(DbCacheTransaction::Begun(variable))) => {
+                let calls = additions
+                    .tags
+                    .iter()
+                    .map(|tag| format!("`{variable}.invalidates_tag({})`", expression(tag)));
+                format!("call {} in {name}", join(calls, " and "))
+            }
+            (None, _) => format!("add {own} to {name}"),
+            (Some(Obstacle::PossibleTask | Obstacle::MayNotRun), _) => {
+                format!(
+                    "if {name} returns right after the write, add {own} to it. Otherwise move the write to a new function"
+                )
+            }
+            (Some(Obstacle::Lazy), _) => {
+                format!("make {name} an `async fn` that awaits the write, and add {own} to it")
+            }
+            (Some(Obstacle::NotRun), _) => {
+                format!("add {plain} to each function that runs the statement of {name}")
+            }
+            (Some(Obstacle::NotCommitted), _) => {
+                format!("add {plain} to the function that calls {name} and commits")
+            }
+            (Some(Obstacle::Cached), _) => {
+                format!("move the write out of {name}, to a function with {plain}")
+            }
+            (Some(_), _) => format!("add {plain} to a new function that {name} calls to write and commit"),
+        }
+    }
+
+    fn name(&self, function: FunctionId) -> String {
+        format!("`{}`", self.program.names.shortest(function))
+    }
+}
+
+fn literals(tags: &BTreeSet<String>) -> String {
+    join(tags.iter().map(|tag| format!("{tag:?}")), ", ")
+}
+
+/// The code for a tag. Outside an attribute, a string is not a template.
+fn expression(tag: &str) -> String {
+    let Some((before, rest)) = tag.split_once('{') else { return format!("{tag:?}") };
+    let (value, after) = rest.split_once('}').unwrap_or((rest, ""));
+    match before.split_once(':') {
+        Some((entity, "")) if after.is_empty() => format!("Tag::entity({entity:?}, {value})"),
+        _ => format!("format!(\"{before}{{}}{after}\", {value})"),
+    }
+}
