@@ -1,8 +1,10 @@
 //! Compares what `hydracache-check` finds in each function with what the real ORM does on SQLite.
+//! `triggers` compares it with what SQLite, PostgreSQL and MariaDB change by themselves.
 
 #![cfg(test)]
 
 mod comparison;
 mod recording;
+mod triggers;
 mod with_diesel;
 mod with_sea_orm;
