@@ -7,11 +7,10 @@ use syn::visit::Visit;
 use super::Schema;
 use crate::source::{Layout, Source, Unreadable, line_of, read_text, strings_in};
 
-/// The comments that begin the down part of a script, without their signs and spaces: those of dbmate, goose,
-/// sql-migrate, tern, MyBatis, Play, node-pg-migrate and node-sqlite.
-const DOWN_MARKERS: [&str; 7] =
-    ["migratedown", "goosedown", "createabovedropbelow", "undo", "downs", "downmigration", "down"];
-const UP_MARKERS: [&str; 5] = ["migrateup", "gooseup", "ups", "upmigration", "up"];
+/// The comments that begin the down part of a script, without their spaces and most signs: those of dbmate,
+/// sql-migrate, goose, tern, MyBatis and Play.
+const DOWN_MARKERS: [&str; 5] = ["migratedown", "goosedown", "createabovedropbelow", "@undo", "!downs"];
+const UP_MARKERS: [&str; 3] = ["migrateup", "gooseup", "!ups"];
 
 /// The names of files and directories that undo a migration.
 const DOWN_NAMES: [&str; 4] = ["down", "undo", "revert", "rollback"];
@@ -87,10 +86,17 @@ fn is_down(path: &str, paths: &HashSet<&str>) -> bool {
 fn up_part(script: &str) -> String {
     let mut up = String::new();
     let mut is_down = false;
+    // `-- Down` could be any comment, so it counts only after `-- Up`.
+    let mut has_plain_up = false;
     for line in script.lines() {
-        if line.trim_start().starts_with(['-', '#']) {
-            let marker = marker(line);
-            is_down = DOWN_MARKERS.contains(&&*marker) || (is_down && !UP_MARKERS.contains(&&*marker));
+        if line.trim_start().starts_with("--") || line.starts_with("# ---") {
+            match &*marker(line) {
+                "up" | "upmigration" => has_plain_up = true,
+                "down" | "downmigration" if has_plain_up => is_down = true,
+                marker if DOWN_MARKERS.contains(&marker) => is_down = true,
+                marker if UP_MARKERS.contains(&marker) => is_down = false,
+                _ => {}
+            }
         }
         up.push_str(if is_down { "" } else { line });
         up.push('\n');
@@ -100,7 +106,8 @@ fn up_part(script: &str) -> String {
 
 /// The letters of a comment. dbmate and sql-migrate allow an option after the marker.
 fn marker(comment: &str) -> String {
-    let letters = comment.to_lowercase().replace(|sign: char| !sign.is_alphabetic(), "");
+    let letters =
+        comment.to_lowercase().replace(|sign: char| !sign.is_alphabetic() && !"@!".contains(sign), "");
     let option = letters.find("notransaction").or_else(|| letters.find("transaction"));
     letters[..option.unwrap_or(letters.len())].to_owned()
 }

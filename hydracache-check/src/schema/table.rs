@@ -32,6 +32,8 @@ pub(crate) struct Table {
     pub(crate) replacing: BTreeSet<String>,
     /// MySQL calls an unnamed foreign key `<table>_ibfk_<number>`. This has our name for each number.
     pub(crate) numbered_keys: BTreeMap<usize, String>,
+    /// MariaDB gives the `REFERENCES` of a column a number. MySQL 8 ignores it, so their numbers differ.
+    pub(crate) has_column_reference: bool,
 }
 
 /// A foreign key.
@@ -63,6 +65,7 @@ impl Table {
             let (column, options) = split_name(element)?;
             self.columns.insert(column.to_owned());
             self.types.declare(column, options);
+            self.has_column_reference |= options.contains(&"references");
             if let Some(expression) = after(options, &["as", "("]) {
                 self.generated
                     .insert(column.to_owned(), expression.iter().map(ToString::to_string).collect());
@@ -151,7 +154,11 @@ impl Table {
             ["primary", "key", ..] => self.key.clear(),
             ["constraint", name @ ..] | ["foreign", "key", name @ ..] => {
                 let (name, _) = split_name(name)?;
-                let numbered = number_of_key(name).and_then(|number| self.numbered_keys.remove(&number));
+                let is_ambiguous = self.has_column_reference && self.numbered_keys.len() > 1;
+                let numbered = match number_of_key(name) {
+                    Some(number) if !is_ambiguous => self.numbered_keys.remove(&number),
+                    _ => None,
+                };
                 let name = numbered.as_deref().unwrap_or(name);
                 self.references.retain(|reference| reference.name.as_deref() != Some(name));
             }

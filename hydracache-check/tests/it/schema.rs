@@ -152,6 +152,7 @@ fn a_foreign_key_is_dropped_under_the_name_that_its_database_gave_it() {
         ("alter table b drop constraint b_a_id_fkey", "deletes a"),
         ("alter table b drop foreign key b_ibfk_1", "deletes a"),
         ("alter table b drop foreign key b_ibfk_2", "deletes a, deletes b"),
+        ("alter table b add c references d; alter table b drop foreign key b_ibfk_1", "deletes a, deletes b"),
         ("rename table b to c; alter table c drop foreign key c_ibfk_1", "deletes a"),
         (&format!("{second} alter table b drop foreign key b_ibfk_1"), "deletes a, updates b.a_id"),
         (&format!("{second} alter table b drop constraint b_a_id_fkey"), "deletes a, updates b.a_id"),

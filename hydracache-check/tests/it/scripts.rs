@@ -57,13 +57,15 @@ fn the_down_part_of_a_script_is_skipped() {
         "-- +migrate Down notransaction",
         "-- //@UNDO",
         "# --- !Downs",
-        "-- Down Migration",
+        "-- Up Migration\n-- Down Migration",
     ];
     assert_cases(&cases.map(|marker| (marker, WITH_CASCADE)), |marker| {
         facts(&format!("{CASCADE}{marker}\n{NO_CASCADE}"), "delete from a")
     });
     assert_eq!(facts(&format!("-- +goose Down\n-- +goose Up\n{CASCADE}"), "delete from a"), WITH_CASCADE);
-    assert_eq!(facts(&format!("{CASCADE}-- down with it\n{NO_CASCADE}"), "delete from a"), "deletes a");
+    for comment in ["-- down", "-- Undo", "-- migrate downloads"] {
+        assert_eq!(facts(&format!("{CASCADE}{comment}\n{NO_CASCADE}"), "delete from a"), "deletes a");
+    }
 }
 
 #[test]

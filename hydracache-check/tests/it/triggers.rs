@@ -159,8 +159,13 @@ fn the_writes_of_a_routine_belong_to_its_caller() {
         create function search() returns int stable as $$ begin execute q; end $$; {}",
         postgres("a", "perform archive(new.id)")
     );
-    let cases =
-        [(UPDATE, "deletes b, updates a.x"), ("select archive(1)", "deletes b"), ("select search()", "")];
+    let cases = [
+        (UPDATE, "deletes b, updates a.x"),
+        ("select archive(1)", "deletes b"),
+        ("call app.tidy()", "deletes b"),
+        ("call app.other()", "listed"),
+        ("select search()", ""),
+    ];
     assert_cases(&cases, |sql| facts(&migration, sql));
 }
 

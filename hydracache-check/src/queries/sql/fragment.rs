@@ -45,7 +45,7 @@ pub(super) fn read(words: &[&str], certain: usize, schema: &Schema) -> Statement
     for at in 0..words.len() {
         let previous = words[..at].last().copied();
         if matches!(previous, None | Some("(" | ")" | HOLE)) {
-            add_write(&words[at..], previous.is_none(), &mut statement);
+            add_write(&words[at..], previous.is_none(), schema, &mut statement);
         }
     }
     let mentions = mentions(words);
@@ -123,9 +123,11 @@ fn is_joined_by_key(joined: &Mention, all: &[Mention], words: &[&str], schema: &
         && others.all(|other| schema.is_referred_to(joined.table, other.table, other_column))
 }
 
-fn add_write(words: &[&str], is_start: bool, statement: &mut Statement) {
+fn add_write(words: &[&str], is_start: bool, schema: &Schema, statement: &mut Statement) {
     let (target, kinds) = match words {
-        ["call", name, "(", ..] if is_start => {
+        ["call", name, "(", ..] | ["call", _, ".", name, "(", ..]
+            if is_start && schema.routines_named(name).next().is_none() =>
+        {
             return statement.doubts.push(Doubt::Listed { what: format!("it calls the procedure `{name}`") });
         }
         ["do", "''", ..] => {

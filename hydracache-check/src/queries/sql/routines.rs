@@ -72,7 +72,8 @@ pub(crate) fn read_trigger(trigger: &Trigger, schema: &Schema) -> Body {
 
 /// Adds the writes of the functions and procedures that a statement of the program calls.
 pub(super) fn add_calls(words: &[&str], schema: &Schema, statement: &mut Statement) {
-    for name in (0..words.len()).filter_map(|at| called_at(words, at)) {
+    let names = (0..words.len()).filter_map(|at| called_at(words, at));
+    for name in names.filter(|name| schema.routines_named(name).next().is_some()) {
         let mut reader = Reader { schema, trigger: None, body: Body::default(), called: BTreeSet::new() };
         reader.call(name);
         let body = reader.into_body(&format!("routine {name}"));
