@@ -8,6 +8,7 @@ use hydracache_runtime::{CallSite, EntityDescriptor, Invalidator, Registry};
 
 use super::tags::SchemaTags;
 use crate::queries::effects::{Effects, Invalidation};
+use crate::schema::Schema;
 use crate::source::{FunctionId, Source, package_directory};
 
 const COMPUTED_TAG: &str = "computed tag";
@@ -17,6 +18,8 @@ pub(crate) struct Attributes {
     pub(crate) cached: BTreeMap<FunctionId, &'static CallSite>,
     pub(crate) writes: BTreeMap<FunctionId, Invalidations>,
     pub(crate) entities: Vec<&'static EntityDescriptor>,
+    /// The table that an ORM's derive gives an entity, by the entity's name.
+    pub(super) orm_tables: HashSet<(&'static str, String)>,
     /// The attributes that are in the source, but not in this test.
     pub(crate) unlinked: BTreeMap<FunctionId, &'static str>,
 }
@@ -54,6 +57,14 @@ impl Attributes {
             }
         }
         found
+    }
+
+    pub(super) fn with_orm_tables(mut self, schema: &Schema) -> Self {
+        for (path, table) in &schema.entity_tables {
+            let entity = entity_of_type(path, &self.entities);
+            self.orm_tables.extend(entity.map(|entity| (entity.entity(), table.clone())));
+        }
+        self
     }
 
     fn add_unlinked(&mut self, source: &Source) {

@@ -60,7 +60,7 @@ pub(crate) enum Moment<'t> {
 
 impl<'a> Program<'a> {
     pub(crate) fn join(source: &'a Source, schema: &'a Schema, effects: &'a [Effects]) -> Self {
-        let attributes = Attributes::of(source, effects);
+        let attributes = Attributes::of(source, effects).with_orm_tables(schema);
         let schema_tags = SchemaTags::of(schema, effects);
         let graph = Graph::of(source, effects, &attributes, &schema_tags);
         let commits = Commits::of(source, effects, &graph);

@@ -20,7 +20,7 @@ pub(crate) use routines::{Code, Routine, Trigger};
 pub(crate) use table::{Action, Reference, Table};
 pub(crate) use types::ColumnType;
 
-use crate::source::Unreadable;
+use crate::source::{ItemPath, Unreadable};
 
 #[derive(Default)]
 pub(crate) struct Schema {
@@ -32,6 +32,8 @@ pub(crate) struct Schema {
     /// The new name of each renamed table. A view still has the old one in its text.
     pub(crate) renamed: BTreeMap<String, String>,
     pub(crate) knows_cascades: bool,
+    /// The table that an ORM's derive gives each type that is also a `HydraCacheEntity`.
+    pub(crate) entity_tables: BTreeMap<ItemPath, String>,
     /// The functions and procedures, such as `function rank`. What they read is unknown.
     pub(crate) not_followed: BTreeSet<String>,
     /// Scripts and statements that may hide a cascade or a trigger.

@@ -10,13 +10,13 @@ mod flow;
 mod sea;
 mod value;
 
-use self::catalog::Catalog;
+use self::catalog::{Catalog, attributes, items, path_in};
 use self::flow::{Flow, Orm};
 use self::value::Value;
 use super::completion::Execution;
 use super::effects::Effects;
 use crate::schema::Schema;
-use crate::source::{FunctionKind, Source};
+use crate::source::{FunctionKind, Source, name_of};
 
 /// Adds each function's ORM statements to `effects`, and the keys that the ORMs declare to `schema`.
 pub(super) fn read(source: &Source, schema: &mut Schema, effects: &mut [Effects]) {
@@ -45,6 +45,7 @@ pub(super) fn read(source: &Source, schema: &mut Schema, effects: &mut [Effects]
     sea::declare_relations(&mut catalog, schema);
     sea::declare_hooks(&mut catalog, schema);
     catalog.complete(schema);
+    declare_entity_tables(&catalog, schema);
 
     let unexpanded = catalog.unexpanded_item_macros();
     let has_strings: Vec<_> = effects.iter().map(|own| !own.statements.is_empty()).collect();
@@ -65,5 +66,20 @@ pub(super) fn read(source: &Source, schema: &mut Schema, effects: &mut [Effects]
         }
         flow.callees.correct(own, source);
         own.statements.extend(flow.findings.into_statements(&catalog));
+    }
+}
+
+/// An entity's name need not be like that of its table, as with `oven` for the rows of `kilns`.
+fn declare_entity_tables(catalog: &Catalog<'_>, schema: &mut Schema) {
+    for (module, item) in items(catalog.source) {
+        let syn::Item::Struct(item) = item else { continue };
+        if !attributes::has(&item.attrs, "HydraCacheEntity") {
+            continue;
+        }
+        let path = path_in(catalog.source, module, name_of(&item.ident));
+        let row = catalog.type_at(&path).unwrap_or_default();
+        if let Some(table) = row.entity().or_else(|| diesel::row_table(catalog, &row)) {
+            schema.entity_tables.insert(path, catalog.tables[table].name.clone());
+        }
     }
 }

@@ -209,3 +209,10 @@ fn a_script_from_outside_the_source_fails_but_may_be_a_migration() {
     assert_contains(&report, "its SQL is not in the source, which is safe to allow for migrations");
     assert_eq!(failures(only_new_writes(&store).allow_write("migrate", "it runs the migrations")), "");
 }
+
+#[test]
+fn a_derive_gives_an_entity_its_table() {
+    let report = failures(program("ovens"));
+    assert_contains(&report, r#"tags = ["oven:"#);
+    assert!(!report.contains("all("), "{report}");
+}

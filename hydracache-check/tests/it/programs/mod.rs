@@ -8,6 +8,7 @@ mod count;
 mod decorated;
 mod forum;
 mod nested;
+mod ovens;
 mod shelf;
 mod songs;
 mod worker;
