@@ -98,3 +98,80 @@ fn only_the_first_step_of_a_cascade_has_an_exact_fix() {
 fn a_count_gets_the_wildcard_instead_of_its_write_getting_the_collection() {
     assert_contains(&failures(program("count")), "  fix: add `\"ticket:*\"` to the tags of `sold`\n");
 }
+
+#[test]
+fn a_write_has_one_finding_with_one_attribute() {
+    let report = failures(Project::with_code(r#"fn f() { query("delete from users"); }"#).with_club());
+    assert_eq!(report.matches("\n  fix: ").count(), 1, "{report}");
+    assert_contains(&report, "`f` deletes from `users`, but does not invalidate `card`, `members`\n");
+    assert_contains(&report, r#"  fix: add `#[hydracache::invalidates(tags = ["sessions", "#);
+}
+
+fn with_boats(code: &str) -> String {
+    failures(program("boats").directory(Project::with_code(code).path()))
+}
+
+#[test]
+fn a_counter_gets_a_question_with_both_answers() {
+    assert_contains(
+        &with_boats(r#"fn f() { query("update boats set views = views + 1, seen_at = now()"); }"#),
+        r#"
+  fix, if it may lag: add `.allow_column("boats.seen_at", "why").allow_column("boats.views", "why")` to the check, and a `ttl` to `boat`
+  or, if it must be exact: add `#[hydracache::invalidates(tags = ["boats.rows"])]` to `f`
+    and add `"boats.rows"` to the tags of `boat`"#,
+    );
+}
+
+#[test]
+fn only_a_write_that_does_nothing_else_is_a_counter() {
+    const DIESEL: &str =
+        "table! { boats { id -> Integer, name -> Text, views -> Integer, seen_at -> Text } }";
+    const SEA_ORM: &str = r#"mod boat { use sea_orm::entity::prelude::*;
+        #[derive(DeriveEntityModel)] #[sea_orm(table_name = "boats")]
+        pub struct Model { #[sea_orm(primary_key)] id: i32, name: String, views: i32, seen_at: String } }"#;
+    let cases = [
+        ("", r#"query("update boats b set views = b.views + 1 where id = $1")"#, true),
+        ("", r#"query("update boats set seen_at = datetime('now')")"#, true),
+        ("", r#"query("update boats set views = views + $1")"#, false),
+        ("", r#"query("update boats set views = views + 1, name = $1")"#, false),
+        ("", r#"query("update boats set views = views + 1"); query("delete from boats")"#, false),
+        (DIESEL, "diesel::update(boats::table).set(boats::views.eq(boats::views + 1)).execute(db)", true),
+        (DIESEL, "diesel::update(boats::table).set(boats::seen_at.eq(now)).execute(db)", true),
+        (DIESEL, "diesel::update(boats::table).set(boats::views.eq(0)).execute(db)", false),
+        (
+            SEA_ORM,
+            "boat::Entity::update_many().col_expr(boat::Column::Views, Expr::col(boat::Column::Views).add(1)).exec(db)",
+            true,
+        ),
+        (
+            SEA_ORM,
+            "boat::ActiveModel { seen_at: Set(Utc::now()), ..Default::default() }.update(db).await",
+            true,
+        ),
+        (SEA_ORM, "boat::ActiveModel { name: Set(name), ..Default::default() }.update(db).await", false),
+    ];
+    for (declarations, write, is_counter) in cases {
+        let report = with_boats(&format!("{declarations} async fn f() {{ {write}; }}"));
+        let first =
+            if is_counter { "`boat`\n  this is a counter or a time" } else { "`boat`\n  fix: add `#[" };
+        assert!(report.contains(first), "{write}\n{report}");
+    }
+}
+
+#[test]
+fn a_tag_with_the_text_of_a_fix_fails() {
+    let code = r#"fn f() { query("delete from sessions"); cache.invalidate_tag("session:<the row's id>"); }"#;
+    assert_eq!(
+        failures(Project::with_code(code).with_club()),
+        "app/lib.rs:1: `f` has the tag `session:<the row's id>`, which has no id\n  \
+         fix: replace the part in angle brackets with a placeholder, such as `{id}`"
+    );
+}
+
+#[test]
+fn a_fix_has_all_only_if_its_path_is_certain() {
+    let report = failures(program("split"));
+    assert_contains(&report, "all(crate::programs::split::Kiln::heat)");
+    assert!(!report.contains("reads::Kiln"), "{report}");
+    assert_contains(&report, r#"add `"kilns:*"` to the tags of `Kiln::count`"#);
+}

@@ -126,3 +126,40 @@ fn each_kind_of_condition_can_bring_a_row_into_a_narrowed_list() {
         pairs(program("songs").directory(project.path()))
     });
 }
+
+fn stale_without_tags(body: &str) -> String {
+    pairs(program("untagged").directory(Project::with_code(&format!("fn f() {{ {body}; }}")).path()))
+}
+
+#[test]
+fn an_insert_concerns_a_lookup_by_key_that_nobody_invalidates_by_hand() {
+    let cases = [
+        // `buoys.detail` is not a column, so it is a tag by hand.
+        (r#"query("insert into buoys values (1, 'a')")"#, ""),
+        (r#"query("insert into flags values (1, 'a')")"#, ""),
+        // With its first tag from the fix mode, it also follows inserts.
+        (r#"query("insert into flags values (1, 'a')"); query("delete from flags")"#, "f>flag f>flag"),
+        // Nothing caches the error for a missing row.
+        (r#"query("insert into logs values (1, 'a')")"#, ""),
+        (r#"query("insert into tides values (1, 2)")"#, "f>tide"),
+    ];
+    assert_cases(&cases, stale_without_tags);
+}
+
+#[test]
+fn a_written_tag_covers_only_the_read_that_has_it() {
+    let cases = [
+        (r#"query("delete from winds"); cache.invalidate_tag("winds.rows")"#, "f>weather"),
+        (r#"query("delete from buoys"); cache.invalidate_tag("buoys.detail:1")"#, ""),
+    ];
+    assert_cases(&cases, stale_without_tags);
+}
+
+#[test]
+fn a_computed_tag_is_trusted_only_for_a_read_that_it_can_reach() {
+    let cases = [
+        (r#"query("delete from buoys"); cache.invalidate_tag(tag_of(id))"#, ""),
+        (r#"query("delete from logs"); cache.invalidate_tag(tag_of(id))"#, "f>line"),
+    ];
+    assert_cases(&cases, stale_without_tags);
+}

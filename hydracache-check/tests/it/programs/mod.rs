@@ -2,18 +2,41 @@
 
 #![allow(dead_code, reason = "the check reads these functions, and nothing calls them")]
 
+mod boats;
 mod club;
 mod computed;
 mod count;
 mod decorated;
+mod early;
 mod forum;
+mod harbour;
+pub(crate) mod harbour_fixed;
 mod nested;
 mod ovens;
 mod shelf;
 mod songs;
+mod split;
+mod untagged;
 mod worker;
 
 /// Stands for a database driver.
 fn query<T: Default>(_sql: &str, _parameter: i64) -> T {
     T::default()
+}
+
+/// The check knows a driver's types by their names.
+mod driver {
+    pub(super) struct Connection;
+    pub(super) struct Transaction;
+
+    #[allow(clippy::unused_self, clippy::unnecessary_wraps, reason = "a driver has these signatures")]
+    impl Connection {
+        pub(super) fn begin(&self) -> Transaction {
+            Transaction
+        }
+
+        pub(super) fn fetch_one(&self, sql: &str, parameter: i64) -> Result<String, ()> {
+            Ok(super::query(sql, parameter))
+        }
+    }
 }
