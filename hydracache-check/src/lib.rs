@@ -32,7 +32,7 @@
 //! |---|---|
 //! | delete | each read of the table, and of the tables that it cascades to |
 //! | update | each read that uses one of its columns |
-//! | insert | each read of the table, unless it has tags by hand and finds its row by the primary key |
+//! | insert | each read of the table, unless it finds its row by the primary key and you invalidate it by hand |
 //!
 //! A write includes what its triggers change. A read has the queries of the functions that it calls. A write is covered if its own function invalidates
 //! the read, or if each caller is covered.

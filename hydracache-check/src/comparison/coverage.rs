@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::program::{Lending, Moment, Program, reachable};
+use crate::queries::completion::Execution;
 use crate::queries::effects::Task;
 use crate::source::FunctionId;
 
@@ -13,6 +14,8 @@ pub(super) struct Open<'a> {
     pub(super) functions: BTreeSet<FunctionId>,
     /// A chain also begins at a task, because the callers of its function cannot cover it.
     pub(super) tasks: BTreeMap<FunctionId, &'a Task>,
+    /// The functions at which a chain begins because they may have such a task.
+    pub(super) doubtful: BTreeSet<FunctionId>,
     /// The functions between the statement and such a commit.
     pub(super) borrowers: BTreeSet<FunctionId>,
 }
@@ -30,6 +33,36 @@ pub(super) enum Cause {
     Callee(FunctionId),
 }
 
+impl Step {
+    pub(super) fn may_be_in_task(self, program: &Program) -> bool {
+        let Self { function, cause } = self;
+        let effects = &program.effects[function];
+        let possible = &effects.completion.possible_tasks;
+        let is_text = match cause {
+            Cause::Statement { .. } => true,
+            Cause::Callee(callee) => program.effects[callee].completion.execution != Execution::Runs,
+        };
+        // As in `let sql = ".."; spawn(async move { query(sql).execute(&db).await })`.
+        let may_be_sent_later = possible.iter().chain(&effects.tasks).any(|task| {
+            task.sends_statement && effects.statements.iter().all(|own| !task.lines.contains(&own.line))
+        });
+        possible.iter().any(|task| cause.is_in(task))
+            || (is_text && may_be_sent_later)
+            || effects.completion.execution == Execution::ReturnsClosure
+    }
+
+    /// Whether the function may return before the write, or never. A borrowed transaction rules that out.
+    fn is_doubtful(self, program: &Program) -> bool {
+        let completion = &program.effects[self.function].completion;
+        let commits = &program.commits;
+        let is_borrowed = commits.leaves_open(self.function) || commits.is_possibly_inside(self.function);
+        let may_outlast = completion.execution == Execution::Lazy
+            || completion.has_worker_loop
+            || self.may_be_in_task(program);
+        may_outlast && !is_borrowed
+    }
+}
+
 impl Cause {
     pub(super) fn is_in(self, task: &Task) -> bool {
         match self {
@@ -40,18 +73,28 @@ impl Cause {
 }
 
 /// `None` if the statement at this line is always covered.
+///
+/// With `needs_proof`, no caller covers a write that may outlast its function. Otherwise the attribute that
+/// the fix mode gives a caller for its own write would hide one that it has refused.
 pub(super) fn open_callers<'a>(
     program: &Program<'a>,
     write: FunctionId,
     line: usize,
+    needs_proof: bool,
     is_covered: impl Fn(FunctionId, Moment) -> bool,
 ) -> Option<Open<'a>> {
     let mut tasks = BTreeMap::new();
-    let mut is_open = |Step { function, cause }: Step| {
+    let mut doubtful = BTreeSet::new();
+    let mut is_open = |step: Step| {
+        let Step { function, cause } = step;
         let mut own = program.effects[function].tasks.iter();
         let task = own.find(|task| cause.is_in(task) && !is_covered(function, Moment::InTask(task)));
         tasks.extend(task.map(|task| (function, task)));
-        task.is_some() || !is_covered(function, Moment::Return)
+        let is_open = task.is_some() || !is_covered(function, Moment::Return);
+        if is_open && needs_proof && step.is_doubtful(program) {
+            doubtful.insert(function);
+        }
+        is_open
     };
     let (borrowers, mut ends) = commits_of(program, write, &is_covered);
     ends.insert(0, Step { function: write, cause: Cause::Statement { line } });
@@ -66,10 +109,11 @@ pub(super) fn open_callers<'a>(
         }
         callers
     });
-    let entry_points = uncovered.intersection(&program.graph.entry_points).chain(tasks.keys()).copied();
+    let entry_points =
+        uncovered.intersection(&program.graph.entry_points).chain(tasks.keys()).chain(&doubtful).copied();
     let functions = reachable(entry_points, |caller| callees.remove(&caller).unwrap_or_default());
     ends.retain(|end| functions.contains(&end.function));
-    if ends.is_empty() { None } else { Some(Open { ends, functions, tasks, borrowers }) }
+    if ends.is_empty() { None } else { Some(Open { ends, functions, tasks, doubtful, borrowers }) }
 }
 
 /// The functions that return before the write is committed, and the callers that commit it.

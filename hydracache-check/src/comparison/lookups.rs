@@ -24,8 +24,8 @@ impl Lookups {
             if owner.has_tags_by_hand {
                 continue;
             }
-            let has_written_tags = !owner.links.tags().is_empty();
-            if has_written_tags || (may_cache_absence(program, id) && !is_invalidated_by_hand(program, read))
+            if owner.has_only_written_tags()
+                || (may_cache_absence(program, id) && !is_invalidated_by_hand(program, read))
             {
                 reads.insert(id);
             }

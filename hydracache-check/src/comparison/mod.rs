@@ -124,7 +124,8 @@ impl<'a> Comparison<'_, 'a> {
     ) -> Option<(Concern<'a>, coverage::Open<'a>)> {
         let Self { program, exceptions, lookups } = self;
         let concern = Concern::of(program, lookups, change, read)?;
-        let open = coverage::open_callers(program, write, line, |function, moment| {
+        let needs_proof = program.reads[&program.owner_of_entries(read)].has_only_written_tags();
+        let open = coverage::open_callers(program, write, line, needs_proof, |function, moment| {
             concern.is_covered_by(program, function, moment)
         })?;
         if exceptions.allows(&Allowed::Read(read)) || exceptions.allows(&Allowed::Table(change.table.clone()))
@@ -139,7 +140,7 @@ impl<'a> Comparison<'_, 'a> {
             });
         }
         let concern = Concern::of(program, lookups, &rest, read)?;
-        let open = coverage::open_callers(program, write, line, |function, moment| {
+        let open = coverage::open_callers(program, write, line, needs_proof, |function, moment| {
             let functions =
                 if matches!(moment, Moment::BeforeCommit) { &open.borrowers } else { &open.functions };
             !functions.contains(&function)

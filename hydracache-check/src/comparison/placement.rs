@@ -14,6 +14,8 @@ use crate::source::FunctionId;
 pub(crate) enum Obstacle {
     /// The write is in a closure, an `async` block or a loop that may outlast it.
     PossibleTask,
+    /// It has a worker's loop.
+    MayNotReturn,
     /// Nothing shows that it runs its statement.
     MayNotRun,
     /// It returns a future or a stream.
@@ -51,7 +53,8 @@ pub(super) fn responsible(
         if !seen.insert((function, pending)) {
             continue;
         }
-        let is_entry_point = program.graph.entry_points.contains(&function);
+        let is_entry_point =
+            program.graph.entry_points.contains(&function) || open.doubtful.contains(&function);
         let is_last = open.tasks.contains_key(&function) || invalidates_at_commit(program, function);
         let is_habit = follows_habit && !is_entry_point && callers_invalidate(program, function);
         let goes_up = !is_last && (is_habit || leaves_it_to_callers(program, function, pending));
@@ -73,24 +76,8 @@ fn pending_after(program: &Program, step: Step, from_callee: Pending) -> Pending
     let is_left_open = from_callee.needs_commit && !commits.closes(step.function);
     Pending {
         needs_commit: is_left_open || commits.leaves_open(step.function),
-        may_be_in_task: from_callee.may_be_in_task || may_be_in_task(program, step),
+        may_be_in_task: from_callee.may_be_in_task || step.may_be_in_task(program),
     }
-}
-
-fn may_be_in_task(program: &Program, Step { function, cause }: Step) -> bool {
-    let effects = &program.effects[function];
-    let possible = &effects.completion.possible_tasks;
-    let is_text = match cause {
-        Cause::Statement { .. } => true,
-        Cause::Callee(callee) => program.effects[callee].completion.execution != Execution::Runs,
-    };
-    // As in `let sql = ".."; spawn(async move { query(sql).execute(&db).await })`.
-    let may_be_sent_later = possible.iter().chain(&effects.tasks).any(|task| {
-        task.sends_statement && effects.statements.iter().all(|own| !task.lines.contains(&own.line))
-    });
-    possible.iter().any(|task| cause.is_in(task))
-        || (is_text && may_be_sent_later)
-        || effects.completion.execution == Execution::ReturnsClosure
 }
 
 fn invalidates_at_commit(program: &Program, function: FunctionId) -> bool {
@@ -149,6 +136,8 @@ fn obstacle(program: &Program, open: &Open, function: FunctionId, pending: Pendi
         Some(Obstacle::MayNotRun)
     } else if pending.may_be_in_task {
         Some(Obstacle::PossibleTask)
+    } else if program.effects[function].completion.has_worker_loop {
+        Some(Obstacle::MayNotReturn)
     } else {
         None
     }

@@ -54,9 +54,14 @@ impl<'a> Finding<'a> {
         let written = Additions::written(program, &others);
         let mut exact = written.clone();
         let mut coarse = written.clone();
-        for gap in by_hand {
-            let choices = fixes(program, gap);
-            exact.add(program, choices.first());
+        let mut choices: Vec<_> = by_hand.iter().map(|gap| fixes(program, gap)).collect();
+        // A gap without an exact fix comes first, because its tag may also close the others.
+        choices.sort_by_key(Vec::len);
+        for choices in choices {
+            let is_closed = matches!(choices.last(), Some(Fix::SharedTag(tag)) if exact.tags.contains(tag));
+            if !is_closed {
+                exact.add(program, choices.first());
+            }
             coarse.add(program, choices.last());
         }
         let obstacle = gaps.iter().filter_map(|gap| gap.obstacle).max();

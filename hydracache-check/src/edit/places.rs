@@ -21,6 +21,8 @@ const LIBRARY: &str = "hydracache";
 pub(crate) enum Unwritable {
     FromMacro,
     NoDependency,
+    /// With an attribute, its callers might no longer compile.
+    LocalError,
     /// A read whose other variant, for another `cfg`, is not linked and so was not compared.
     HasVariant,
     /// A read whose `tags` are not a list.
@@ -48,6 +50,8 @@ impl<'a> Places<'a> {
             Some(Unwritable::FromMacro)
         } else if self.library_of(write).is_none() {
             Some(Unwritable::NoDependency)
+        } else if self.program.effects[write].completion.has_local_error {
+            Some(Unwritable::LocalError)
         } else {
             None
         }

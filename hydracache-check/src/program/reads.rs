@@ -21,6 +21,7 @@ pub(crate) struct Read<'a> {
     pub(crate) follows: BTreeSet<FunctionId>,
     /// The table whose rows it returns.
     pub(crate) main_table: Option<&'a str>,
+    has_tags: bool,
     /// The fix mode leaves such a read alone, because only its author knows what those tags mean.
     pub(crate) has_tags_by_hand: bool,
 }
@@ -72,8 +73,14 @@ impl<'a> Read<'a> {
             attributes.entities_of_table(&used.table).any(|entity| Some(entity.entity()) == links.entity())
         });
         let main_table = of_entity.or(uses.first()).map(|used| &*used.table);
+        let has_tags = !links.tags().is_empty();
         let has_tags_by_hand = has_tags_by_hand(&links, schema_tags);
-        Self { site, links, body, uses, follows, main_table, has_tags_by_hand }
+        Self { site, links, body, uses, follows, main_table, has_tags, has_tags_by_hand }
+    }
+
+    /// Whether it has tags, and all are of the kind that the fix mode writes.
+    pub(crate) fn has_only_written_tags(&self) -> bool {
+        self.has_tags && !self.has_tags_by_hand
     }
 
     pub(crate) fn has_computed_tag(&self) -> bool {

@@ -8,6 +8,10 @@ pub(crate) struct Completion {
     pub(crate) execution: Execution,
     /// Closures, `async` blocks and loops that may or may not be tasks.
     pub(crate) possible_tasks: Vec<Task>,
+    /// It has a worker's loop outside any task, so it may never return.
+    pub(crate) has_worker_loop: bool,
+    /// It is `async`, and its error is a `Box<dyn Error>` without `Send`.
+    pub(crate) has_local_error: bool,
     /// It takes a closure or a future.
     pub(crate) takes_code: bool,
 }

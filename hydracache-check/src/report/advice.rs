@@ -48,6 +48,9 @@ impl Advice<'_> {
                 let why = match why {
                     Unwritable::FromMacro => "it comes from a macro",
                     Unwritable::NoDependency => "its crate does not always depend on `hydracache`",
+                    Unwritable::LocalError => {
+                        "its future would not be `Send`. Return `Box<dyn Error + Send + Sync>`"
+                    }
                     Unwritable::HasVariant => "it has a variant for another `cfg`, which needs tags too",
                     Unwritable::NoList => "its `tags` are not a list",
                 };
@@ -67,6 +70,7 @@ impl Advice<'_> {
             Obstacle::PossibleTask => {
                 format!("the write is in a closure, an `async` block or a loop that may not end with {name}")
             }
+            Obstacle::MayNotReturn => format!("{name} has a worker's loop, so it may never return"),
             Obstacle::MayNotRun => format!("{name} has no call that is known to run a statement"),
             Obstacle::Lazy => format!("{name} returns a future or a stream, so it may return before the write"),
             Obstacle::NotRun => format!("{name} leaves the statement to its caller, which was not found"),

@@ -83,6 +83,8 @@ fn a_function_that_finishes_its_closure_gets_the_attribute() {
         "async fn f() { let all = ids.iter().map(|id| async { WRITE.await }); try_join_all(all).await; }",
         "async fn f() { let mut all = Vec::new(); all.push(spawn(async { WRITE.await })); for one in all { one.await; } }",
         "async fn f() { tokio::join!(async { WRITE.await }, other()); }",
+        "async fn f() { WRITE.await;\n spawn(async { loop { jobs.recv().await; } }); }",
+        "async fn f() -> Result<(), Box<dyn std::error::Error + Send + Sync>> { WRITE.await }",
         "fn f() { let write = |id| WRITE; write(1); }",
         "fn f() { ids.iter().try_for_each(|id| WRITE); }",
         "async fn again(job: impl Fn() -> BoxFuture) { job().await; } async fn f() { again(|| Box::pin(async { WRITE.await })).await; }",
@@ -108,6 +110,8 @@ fn a_function_that_may_return_before_its_write_is_refused() {
         "async fn f() { while let Some(message) = socket.next().await { WRITE.await; } }",
         "async fn f() { while is_running() { WRITE.await; sleep(pause).await; } }",
         "async fn f() { let tx = db.begin(); tx.commit(); loop { WRITE.await; } }",
+        "async fn f() { WRITE.await;\n loop { jobs.recv().await; } }",
+        "type Outcome = Result<(), Box<dyn std::error::Error>>; async fn f() -> Outcome { WRITE.await }",
         "fn f() { for job in rx { WRITE; } }",
         r#"fn f(&mut self) { self.pending.push_front("delete from boats"); }"#,
         r#"fn f() -> String { format!("delete from boats where id = {}", 1) }"#,
@@ -209,5 +213,22 @@ fn an_attribute_by_hand_does_not_cover_a_closure_that_outlives_it() {
         let project =
             Project::with_code(&format!(r#"{code} fn caller() {{ f(); cache.invalidate_tag("lock:1"); }}"#));
         pairs(program("early").directory(project.path()).allow_write("prepare", "another test's"))
+    });
+}
+
+#[test]
+fn a_written_tag_on_a_caller_does_not_hide_a_refused_write() {
+    let cases = [
+        ("fn f() { WRITE; }", ""),
+        ("fn f() { tasks.spawn(async { WRITE }); }", "f>wind"),
+        ("fn f() -> BoxFuture { WRITE }", "f>wind"),
+        (r#"fn f() { pool.with(|db| WRITE); cache.invalidate_tag("winds.rows"); }"#, ""),
+    ];
+    assert_cases(&cases, |code| {
+        let code = code.replace("WRITE", r#"query("delete from winds")"#);
+        let project = Project::with_code(&format!(
+            r#"{code} fn caller() {{ f(); cache.invalidate_tag("winds.rows"); }}"#
+        ));
+        pairs(program("untagged").directory(project.path()).allow_read("weather", "another test's"))
     });
 }

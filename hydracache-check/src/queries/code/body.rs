@@ -205,11 +205,11 @@ impl Body<'_> {
         let is_in_transaction =
             self.has_begun || self.effects.completion.transaction.takes == Connection::Transaction;
         let fate = self.closures.fate_of(expr);
-        if self.scope.detaches(expr, matches!(usage, Usage::Consumed))
-            || fate == Fate::Outlives
-            || (!is_in_transaction && is_worker_loop(expr))
-        {
+        if self.scope.detaches(expr, matches!(usage, Usage::Consumed)) || fate == Fate::Outlives {
             self.visit_task(expr);
+        } else if !is_in_transaction && is_worker_loop(expr) {
+            self.visit_task(expr);
+            self.effects.completion.has_worker_loop = true;
         } else if fate == Fate::Unknown || (!is_in_transaction && may_be_worker_loop(expr)) {
             let task = self.task_of(expr);
             self.effects.completion.possible_tasks.push(task);
@@ -226,7 +226,9 @@ impl Body<'_> {
     fn task_of(&mut self, expr: &Expr) -> Task {
         let outside = mem::take(&mut self.effects.callees);
         let invalidations = self.effects.invalidations.len();
+        let has_worker_loop = self.effects.completion.has_worker_loop;
         self.visit_parts(expr, Usage::Other);
+        self.effects.completion.has_worker_loop = has_worker_loop;
         let span = expr.span();
         let task = Task {
             lines: span.start().line..=span.end().line,

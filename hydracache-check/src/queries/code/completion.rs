@@ -6,6 +6,7 @@ use super::scope::{Scope, has_type};
 use super::tasks::{is_closure_type, is_future_type, may_run_statements};
 use super::transactions;
 use crate::queries::completion::{Completion, Execution};
+use crate::source::ItemPath;
 
 /// What has been found out about types and callees, for all bodies.
 #[derive(Default)]
@@ -14,12 +15,14 @@ pub(super) struct Known {
     pub(super) parameters: Parameters,
 }
 
-/// `scope` must have only the parameters. The walk through the body adds the possible tasks.
+/// `scope` must have only the parameters. The walk through the body adds the tasks and loops.
 pub(super) fn read(scope: &Scope, known: &Known) -> Completion {
     Completion {
         transaction: transactions::read(scope, &known.connections),
         execution: execution(scope),
         possible_tasks: Vec::new(),
+        has_worker_loop: false,
+        has_local_error: has_local_error(scope),
         takes_code: scope.variables.iter().any(|parameter| has_type(&parameter.types, is_code)),
     }
 }
@@ -42,6 +45,13 @@ fn execution(scope: &Scope) -> Execution {
     } else {
         Execution::Unknown
     }
+}
+
+/// An attribute holds the error across an `await`, so the function's future would no longer be `Send`.
+fn has_local_error(scope: &Scope) -> bool {
+    let returned = scope.returned_types();
+    let is_trait = |path: &ItemPath| matches!(&path[..], [first, module, name] if (first == "std" || first == "core") && module == "error" && name == "Error");
+    scope.function.is_async() && returned.iter().any(is_trait) && !has_type(&returned, |name| name == "Send")
 }
 
 fn is_lazy_type(name: &str) -> bool {
