@@ -63,12 +63,11 @@ struct Assignments {
 
 impl Assignments {
     fn add(&mut self, column: &str, value: &Expr) {
-        let column = heck::AsSnakeCase(column).to_string();
         let mut parts = Parts::default();
         parts.visit_expr(value);
-        let counts_up = parts.adds_number && parts.names.contains(&column);
+        let counts_up = parts.adds_number && parts.names.contains(column);
         if counts_up || CLOCKS.iter().any(|clock| parts.names.contains(*clock)) {
-            self.counters.insert(column);
+            self.counters.insert(heck::AsSnakeCase(column).to_string());
         }
     }
 }
@@ -124,6 +123,6 @@ impl Visit<'_> for Parts {
     }
 
     fn visit_ident(&mut self, name: &syn::Ident) {
-        self.names.insert(heck::AsSnakeCase(name_of(name)).to_string());
+        self.names.insert(name_of(name));
     }
 }

@@ -56,7 +56,7 @@ pub(super) fn read(index: &Index, id: FunctionId, schema: &Schema, known: &Known
         shares_entries_of: shared.and_then(|path| scope.functions_at(&words(&path), None).pop()),
         ..Effects::default()
     };
-    let closures = Closures::of(&scope, &known.parameters);
+    let closures = Closures::new(&known.parameters);
     let mut body = Body {
         scope,
         effects,
@@ -73,7 +73,7 @@ pub(super) fn read(index: &Index, id: FunctionId, schema: &Schema, known: &Known
 struct Body<'a> {
     scope: Scope<'a>,
     effects: Effects,
-    closures: Closures,
+    closures: Closures<'a>,
     strings: Strings,
     runs: Runs,
     is_untracked: bool,
@@ -204,7 +204,7 @@ impl Body<'_> {
         // A loop inside a transaction changes nothing before the commit.
         let is_in_transaction =
             self.has_begun || self.effects.completion.transaction.takes == Connection::Transaction;
-        let fate = self.closures.fate_of(expr);
+        let fate = self.closures.fate_of(expr, &self.scope);
         if self.scope.detaches(expr, matches!(usage, Usage::Consumed)) || fate == Fate::Outlives {
             self.visit_task(expr);
         } else if !is_in_transaction && is_worker_loop(expr) {

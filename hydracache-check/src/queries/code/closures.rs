@@ -2,7 +2,7 @@
 //!
 //! The walk goes backwards through a body, so at each `let` it already knows what happens to the variable.
 
-use std::cell::RefCell;
+use std::cell::{OnceCell, RefCell};
 use std::collections::HashMap;
 
 use proc_macro2::LineColumn;
@@ -32,16 +32,22 @@ pub(super) enum Fate {
 pub(super) struct Parameters(RefCell<HashMap<FunctionId, Vec<Option<Fate>>>>);
 
 /// The closures and `async` blocks of one body that may not finish, by their first token.
-pub(super) struct Closures(HashMap<LineColumn, Fate>);
+pub(super) struct Closures<'a> {
+    parameters: &'a Parameters,
+    /// Most bodies have no closure, and need no walk.
+    unfinished: OnceCell<HashMap<LineColumn, Fate>>,
+}
 
-impl Closures {
-    pub(super) fn of(scope: &Scope, parameters: &Parameters) -> Self {
-        Self(Walk::through(scope, parameters).unfinished)
+impl<'a> Closures<'a> {
+    pub(super) fn new(parameters: &'a Parameters) -> Self {
+        Self { parameters, unfinished: OnceCell::new() }
     }
 
     /// `Finishes`, `Unknown` or `Outlives`.
-    pub(super) fn fate_of(&self, expr: &Expr) -> Fate {
-        start_of(expr).and_then(|start| self.0.get(&start).copied()).unwrap_or(Fate::Finishes)
+    pub(super) fn fate_of(&self, expr: &Expr, scope: &Scope) -> Fate {
+        let Some(start) = start_of(expr) else { return Fate::Finishes };
+        let unfinished = self.unfinished.get_or_init(|| Walk::through(scope, self.parameters).unfinished);
+        unfinished.get(&start).copied().unwrap_or(Fate::Finishes)
     }
 }
 

@@ -2,7 +2,7 @@
 
 use super::closures::{Parameters, is_code};
 use super::connections::Connections;
-use super::scope::{Scope, has_type};
+use super::scope::{Scope, Types, has_type};
 use super::tasks::{is_closure_type, is_future_type, may_run_statements};
 use super::transactions;
 use crate::queries::completion::{Completion, Execution};
@@ -17,28 +17,28 @@ pub(super) struct Known {
 
 /// `scope` must have only the parameters. The walk through the body adds the tasks and loops.
 pub(super) fn read(scope: &Scope, known: &Known) -> Completion {
+    let returned = scope.returned_types();
     Completion {
-        transaction: transactions::read(scope, &known.connections),
-        execution: execution(scope),
+        transaction: transactions::read(scope, &returned, &known.connections),
+        execution: execution(scope, &returned),
         possible_tasks: Vec::new(),
         has_worker_loop: false,
-        has_local_error: has_local_error(scope),
+        has_local_error: has_local_error(scope, &returned),
         takes_code: scope.variables.iter().any(|parameter| has_type(&parameter.types, is_code)),
     }
 }
 
-fn execution(scope: &Scope) -> Execution {
+fn execution(scope: &Scope, returned: &Types) -> Execution {
     let function = scope.function;
-    let returned = scope.returned_types();
     let takes_builder =
         scope.variables.iter().any(|parameter| has_type(&parameter.types, |name| name == "QueryBuilder"));
     if function.signature.is_none() || takes_builder {
         Execution::ByCaller
-    } else if has_type(&returned, is_closure_type) {
+    } else if has_type(returned, is_closure_type) {
         Execution::ReturnsClosure
-    } else if !function.is_async() && has_type(&returned, is_query_type) {
+    } else if !function.is_async() && has_type(returned, is_query_type) {
         Execution::ByCaller
-    } else if !function.is_async() && has_type(&returned, is_lazy_type) {
+    } else if !function.is_async() && has_type(returned, is_lazy_type) {
         Execution::Lazy
     } else if may_run_statements(function) {
         Execution::Runs
@@ -48,10 +48,9 @@ fn execution(scope: &Scope) -> Execution {
 }
 
 /// An attribute holds the error across an `await`, so the function's future would no longer be `Send`.
-fn has_local_error(scope: &Scope) -> bool {
-    let returned = scope.returned_types();
+fn has_local_error(scope: &Scope, returned: &Types) -> bool {
     let is_trait = |path: &ItemPath| matches!(&path[..], [first, module, name] if (first == "std" || first == "core") && module == "error" && name == "Error");
-    scope.function.is_async() && returned.iter().any(is_trait) && !has_type(&returned, |name| name == "Send")
+    scope.function.is_async() && returned.iter().any(is_trait) && !has_type(returned, |name| name == "Send")
 }
 
 fn is_lazy_type(name: &str) -> bool {

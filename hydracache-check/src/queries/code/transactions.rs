@@ -5,7 +5,7 @@ use syn::visit::{self, Visit};
 use syn::{Expr, ExprClosure, Pat, Token};
 
 use super::connections::{Connections, is_of_db_cache};
-use super::scope::Scope;
+use super::scope::{Scope, Types};
 use crate::queries::completion::{Connection, DbCacheTransaction, Transaction};
 use crate::queries::effects::Names;
 use crate::source::{last_word, macro_contents, name_of};
@@ -14,7 +14,7 @@ use crate::tokens;
 type Arguments = Punctuated<Expr, Token![,]>;
 
 /// `scope` must have only the parameters.
-pub(super) fn read(scope: &Scope, connections: &Connections) -> Transaction {
+pub(super) fn read(scope: &Scope, returned: &Types, connections: &Connections) -> Transaction {
     let mut walk = Walk::default();
     for parameter in &scope.variables {
         let connection = connections.of_parameter(scope, parameter);
@@ -34,8 +34,7 @@ pub(super) fn read(scope: &Scope, connections: &Connections) -> Transaction {
 
     let mut found = walk.found;
     let may_have_one = found.begins || !found.commits;
-    found.is_returned =
-        may_have_one && connections.in_types(scope, &scope.returned_types()) == Connection::Transaction;
+    found.is_returned = may_have_one && connections.in_types(scope, returned) == Connection::Transaction;
     found
 }
 
@@ -127,7 +126,10 @@ impl Walk {
     fn add_sql(&mut self, argument: &Expr) {
         let Expr::Lit(syn::ExprLit { lit: syn::Lit::Str(text), .. }) = argument else { return };
         let text = text.value().to_lowercase();
-        if !["begin", "start", "commit", "end"].iter().any(|word| text.contains(word)) {
+        let may_have_one = |part: &str| {
+            ["begin", "start", "commit", "end"].iter().any(|word| part.trim_start().starts_with(word))
+        };
+        if !text.split([';', '\n']).any(may_have_one) {
             return;
         }
         for statement in tokens::statements(&text) {
