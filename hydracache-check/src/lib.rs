@@ -34,8 +34,8 @@
 //! | update | each read that uses one of its columns |
 //! | insert | each read of the table, unless it finds its row by the primary key and you invalidate it by hand |
 //!
-//! A write includes what its triggers change. A read has the queries of the functions that it calls. A write is covered if its own function invalidates
-//! the read, or if each caller is covered.
+//! A write includes what its triggers change. A read has the queries of the functions that it calls. A write
+//! is covered if its own function invalidates the read, or if each caller is covered.
 //!
 //! The check compares tables and columns, but not ids. HydraCache's audit finds a tag with the wrong id.
 //!
@@ -50,9 +50,10 @@
 //! - a write that is not understood, and may change a cached table;
 //! - a trigger that is not understood, if a write fires it.
 //!
-//! The summary lists what else the check could not follow, such as the reads of SQL functions. That includes SQL which does not
-//! parse, has more than 10,000 tokens, or is nested more than 32 levels deep. Only its tables count, with all
-//! their columns. Without the compiler's types, the check cannot promise to see every write.
+//! The summary lists what else the check could not follow, such as the reads of SQL functions. That includes
+//! SQL which does not parse, has more than 10,000 tokens, or is nested more than 32 levels deep. Only its
+//! tables count, with all their columns. Without the compiler's types, the check cannot promise to see every
+//! write.
 
 // The pipeline is in `check.rs`: source, schema, queries, program, comparison, edit, report.
 mod check;

@@ -38,7 +38,9 @@ impl<'a> Cascades<'a> {
 
     pub(super) fn add_to(&self, statement: &mut Statement) {
         let changes = &mut statement.changes;
-        changes.iter_mut().for_each(|change| self.complete(change));
+        for change in changes.iter_mut() {
+            self.complete(change);
+        }
         for change in changes.clone() {
             self.add_relatives(&change, changes);
         }

@@ -74,7 +74,8 @@ fn is_down(path: &str, paths: &HashSet<&str>) -> bool {
     let (directory, name) = path.split_at(path.rfind('/').map_or(0, |slash| slash + 1));
     let labels = [directory.rsplit('/').nth(1), name.rsplit('.').nth(1)];
     let is_labelled = labels.iter().flatten().any(|label| DOWN_NAMES.contains(&&*label.to_lowercase()));
-    // Without its counterpart, `5_scale_down.sql` is a migration. So is `U2__a.sql`, which only Flyway undoes.
+    // Without its counterpart, `5_scale_down.sql` is a migration. So is `U2__a.sql`, which only Flyway
+    // undoes.
     let counterpart = match name.strip_suffix("down.sql") {
         Some(start) => Some(format!("{directory}{start}up.sql")),
         None => name.strip_prefix('U').map(|rest| format!("{directory}V{rest}")),

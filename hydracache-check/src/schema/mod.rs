@@ -1,8 +1,8 @@
 //! Step 2: keys, views and triggers, from the migrations.
 //!
 //! `migrations.rs` finds the scripts and orders them, `scripts.rs` finds what each one runs, and
-//! `statements.rs` applies one statement. `table.rs` reads columns and constraints, and `routines.rs` triggers
-//! and functions.
+//! `statements.rs` applies one statement. `table.rs` reads columns and constraints, and `routines.rs`
+//! triggers and functions.
 //!
 //! They match tokens, and skip the clauses that they do not need. With `sqlparser`, one vendor's clause in a
 //! `CREATE TABLE` would hide all of that table's cascades.
@@ -63,8 +63,8 @@ impl Schema {
         }
     }
 
-    /// Whether a column of `other` refers to the key of `table`. The row with that key then exists first, so an
-    /// insert into `table` cannot change a join of the two.
+    /// Whether a column of `other` refers to the key of `table`. The row with that key then exists first, so
+    /// an insert into `table` cannot change a join of the two.
     pub(crate) fn is_referred_to(&self, table: &str, other: &str, column: &str) -> bool {
         let Some(key) = self.key_of(table) else { return false };
         let Some(other) = self.tables.get(other) else { return true };
@@ -74,8 +74,9 @@ impl Schema {
             let mut parents = references.map(|reference| &*reference.parent);
             return parents.any(|parent| parent == table || self.is_side_table(parent, table));
         }
-        // Without a foreign key, only the names tell. Nobody knows a generated id before its row exists, unlike
-        // a postcode. And of two joined primary keys, one belongs to a side table whose rows come later.
+        // Without a foreign key, only the names tell. Nobody knows a generated id before its row exists,
+        // unlike a postcode. And of two joined primary keys, one belongs to a side table whose rows come
+        // later.
         if other.key == [column] { key == "id" && column != "id" } else { key.ends_with("id") }
     }
 

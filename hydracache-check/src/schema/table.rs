@@ -30,10 +30,16 @@ pub(crate) struct Table {
     pub(crate) partition_key: BTreeSet<String>,
     /// The unique columns with SQLite's `ON CONFLICT REPLACE`. Writing one may delete another row.
     pub(crate) replacing: BTreeSet<String>,
-    /// MySQL calls an unnamed foreign key `<table>_ibfk_<number>`. This has our name for each number.
-    pub(crate) numbered_keys: BTreeMap<usize, String>,
+    pub(crate) numbers: KeyNumbers,
+}
+
+/// MySQL calls an unnamed foreign key `<table>_ibfk_<number>`.
+#[derive(Default)]
+pub(crate) struct KeyNumbers {
+    /// Our name for each number.
+    names: BTreeMap<usize, String>,
     /// MariaDB gives the `REFERENCES` of a column a number. MySQL 8 ignores it, so their numbers differ.
-    pub(crate) has_column_reference: bool,
+    has_column_reference: bool,
 }
 
 /// A foreign key.
@@ -65,7 +71,7 @@ impl Table {
             let (column, options) = split_name(element)?;
             self.columns.insert(column.to_owned());
             self.types.declare(column, options);
-            self.has_column_reference |= options.contains(&"references");
+            self.numbers.has_column_reference |= options.contains(&"references");
             if let Some(expression) = after(options, &["as", "("]) {
                 self.generated
                     .insert(column.to_owned(), expression.iter().map(ToString::to_string).collect());
@@ -104,20 +110,20 @@ impl Table {
     /// An unnamed foreign key gets the name that PostgreSQL chooses, and the number that MySQL does.
     fn name_key(&mut self, table: &str, given: Option<String>, columns: &[String]) -> String {
         if let Some(name) = given {
-            self.numbered_keys.extend(number_of_key(&name).map(|number| (number, name.clone())));
+            self.numbers.names.extend(number_of_key(&name).map(|number| (number, name.clone())));
             return name;
         }
         let name = format!("{table}_{}_fkey", columns.join("_"));
         // A second `CREATE TABLE` repeats the keys of the first.
-        if self.numbered_keys.values().all(|known| *known != name) {
+        if self.numbers.names.values().all(|known| *known != name) {
             self.number_key(&name);
         }
         name
     }
 
     fn number_key(&mut self, name: &str) {
-        let highest = self.numbered_keys.keys().last().unwrap_or(&0);
-        self.numbered_keys.insert(highest.saturating_add(1), name.to_owned());
+        let highest = self.numbers.names.keys().last().unwrap_or(&0);
+        self.numbers.names.insert(highest.saturating_add(1), name.to_owned());
     }
 
     /// Applies what follows `ADD`. A second key of the same columns needs its own name, or dropping the first
@@ -154,9 +160,9 @@ impl Table {
             ["primary", "key", ..] => self.key.clear(),
             ["constraint", name @ ..] | ["foreign", "key", name @ ..] => {
                 let (name, _) = split_name(name)?;
-                let is_ambiguous = self.has_column_reference && self.numbered_keys.len() > 1;
+                let is_ambiguous = self.numbers.has_column_reference && self.numbers.names.len() > 1;
                 let numbered = match number_of_key(name) {
-                    Some(number) if !is_ambiguous => self.numbered_keys.remove(&number),
+                    Some(number) if !is_ambiguous => self.numbers.names.remove(&number),
                     _ => None,
                 };
                 let name = numbered.as_deref().unwrap_or(name);

@@ -47,9 +47,8 @@ fn is_before_table(words: &[&str]) -> bool {
     match words {
         [before @ .., _, "."] => is_before_table(before),
         // Columns follow `on duplicate key update`.
-        [.., "key", "update"] | [.., "distinct", "from"] => false,
+        [] | [.., "key", "update"] | [.., "distinct", "from"] => false,
         [.., last] => matches!(*last, "from" | "join" | "into" | "update" | "only" | "truncate" | "table"),
-        [] => false,
     }
 }
 

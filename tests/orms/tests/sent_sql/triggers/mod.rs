@@ -65,7 +65,8 @@ impl Database {
         let found = found(case);
         let missed: Vec<_> = done.difference(&found).collect();
         assert!(missed.is_empty(), "missed {missed:?}: {}", case.migration);
-        assert_eq!(Vec::from_iter(found.difference(&done)), case.surplus, "{}", case.migration);
+        let surplus: Vec<_> = found.difference(&done).collect();
+        assert_eq!(surplus, case.surplus, "{}", case.migration);
     }
 }
 
