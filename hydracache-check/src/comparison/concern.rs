@@ -2,7 +2,10 @@
 
 use hydracache_runtime::check_support::Row;
 
+use super::ids::Claim;
 use super::lookups::Lookups;
+use super::template::Template;
+use super::wrong_ids::OtherId;
 use crate::program::{Invalidations, Moment, Program, Read};
 use crate::queries::effects::{ALL, Change, Kind, Use, overlap};
 use crate::source::FunctionId;
@@ -47,7 +50,7 @@ impl<'a> Concern<'a> {
         rows.max().unwrap_or(Row::Contained)
     }
 
-    pub(super) fn is_covered_by(&self, program: &Program, function: FunctionId, moment: Moment) -> bool {
+    pub(super) fn is_covered_by(&self, program: &Program<'a>, function: FunctionId, moment: Moment) -> bool {
         // A loader that writes, as in "find or create", returns what it has written.
         let is_own_write = function == self.read && !matches!(moment, Moment::InTask(_));
         is_own_write
@@ -59,10 +62,10 @@ impl<'a> Concern<'a> {
 
     fn is_invalidated_by(
         &self,
-        program: &Program,
+        program: &Program<'a>,
         function: FunctionId,
         write: &Invalidations,
-        used: &Use,
+        used: &'a Use,
     ) -> bool {
         program.reads[&self.read].follows.iter().any(|&carrier| {
             let cached = &program.reads[&carrier];
@@ -80,19 +83,63 @@ impl<'a> Concern<'a> {
     /// Whether a tag of the write that matches `carrier`, the read or a cached callee, covers this use.
     fn tag_counts(
         &self,
-        program: &Program,
-        _function: FunctionId,
-        _write: &Invalidations,
-        _used: &Use,
+        program: &Program<'a>,
+        function: FunctionId,
+        write: &Invalidations,
+        used: &'a Use,
         tag: &str,
         carrier: FunctionId,
     ) -> bool {
-        // The read may call the other function in only one branch. So the fix mode gives each its own tags.
         let owner = program.owner_of_entries(self.read);
-        carrier == self.read
-            || carrier == owner
-            || program.reads[&owner].has_tags_by_hand
-            || program.schema_tags.parse(tag).is_none()
+        let is_own = carrier == self.read || carrier == owner;
+        let is_by_hand = program.schema_tags.parse(tag).is_none();
+        let Some(claim) = self.claim(program, function, write, used, tag) else {
+            // The read may call the other function in only one branch. So the fix mode gives each its own tags.
+            return is_own || is_by_hand || program.reads[&owner].has_tags_by_hand;
+        };
+        if !is_by_hand {
+            return is_own && claim.is_proved();
+        }
+        match claim.other_id() {
+            Some(other) if is_own && other.may_be_equal => {
+                program.unproved_ids.borrow_mut().insert((function, other.tag, other.bound));
+                true
+            }
+            Some(_) => !is_own,
+            None => true,
+        }
+    }
+
+    /// The tags by hand that would cover the change, if they had the right id.
+    pub(crate) fn wrong_ids(&self, program: &Program<'a>, function: FunctionId) -> Vec<OtherId> {
+        let Some(write) = program.attributes.writes.get(&function) else { return Vec::new() };
+        let read = &program.reads[&program.owner_of_entries(self.read)];
+        let mut wrong = Vec::new();
+        for tag in write.tags.iter().filter(|tag| read.links.is_invalidated_by(tag, self.row_for(read))) {
+            let claims = self.uses.iter().filter_map(|used| self.claim(program, function, write, used, tag));
+            wrong.extend(claims.filter_map(|claim| claim.other_id()).filter(|other| !other.may_be_equal));
+        }
+        wrong
+    }
+
+    /// `None` if the tag does not have one placeholder.
+    fn claim<'c>(
+        &'c self,
+        program: &'c Program<'a>,
+        function: FunctionId,
+        write: &'c Invalidations,
+        used: &'a Use,
+        tag: &'c str,
+    ) -> Option<Claim<'c, 'a>> {
+        Some(Claim {
+            program,
+            function,
+            write,
+            tag: Template::of(tag)?,
+            change: &self.change,
+            read: self.read,
+            used,
+        })
     }
 }
 

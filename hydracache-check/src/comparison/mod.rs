@@ -6,16 +6,21 @@
 //! | `coverage.rs` | whether something invalidates the read |
 //! | `placement.rs` | which function should |
 //! | `written.rs` | with which tags, if the read has none by hand |
-//! | `fixes.rs` | the advice for a read with tags by hand |
+//! | `ids.rs`, `template.rs` | with which ids, and whether the ids in the source are still right |
+//! | `wrong_ids.rs` | whether a tag by hand has the wrong argument |
+//! | `fixes/` | the advice for a read with tags by hand |
 //! | `plan.rs` | one finding for each function |
 
 mod concern;
 mod coverage;
 mod fixes;
+mod ids;
 mod lookups;
 mod placement;
 mod plan;
+mod template;
 mod written;
+mod wrong_ids;
 
 use std::collections::{BTreeMap, BTreeSet};
 

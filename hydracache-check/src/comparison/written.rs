@@ -1,6 +1,7 @@
 //! Chooses the tags that the fix mode writes, for a read that has no tags by hand.
 
 use super::Gap;
+use super::ids::Selection;
 use crate::program::{Program, Read, rows_tag};
 use crate::queries::effects::Use;
 
@@ -16,8 +17,18 @@ impl Link {
     }
 }
 
-pub(super) fn tags_for(_program: &Program, _gap: &Gap, used: &Use) -> Link {
-    Link::coarse(rows_tag(&used.table))
+pub(super) fn tags_for<'a>(program: &Program<'a>, gap: &Gap, used: &'a Use) -> Link {
+    let Some(selection) = Selection::best_of(program, gap.concern.read, used) else {
+        return Link::coarse(rows_tag(&used.table));
+    };
+    match selection.ids_in(program, gap.responsible, &gap.concern.change) {
+        // With an obstacle, the tag goes to some other function, which has other arguments.
+        Some(ids) if gap.obstacle.is_none() => Link {
+            of_write: ids.iter().map(|id| selection.tag_for(id)).collect(),
+            of_read: selection.tag_for(&selection.argument),
+        },
+        _ => Link::coarse(selection.coarse_tag()),
+    }
 }
 
 /// `user:*`, if the read is a list that relies on the tag of any user. Any other tag would narrow the list.

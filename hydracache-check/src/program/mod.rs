@@ -18,7 +18,8 @@ mod reads;
 mod tags;
 mod values;
 
-use std::collections::BTreeMap;
+use std::cell::RefCell;
+use std::collections::{BTreeMap, BTreeSet};
 
 use self::attributes::Attributes;
 pub(crate) use self::attributes::Invalidations;
@@ -29,7 +30,7 @@ pub(crate) use self::graph::reachable;
 use self::names::Names;
 pub(crate) use self::reads::Read;
 use self::tags::SchemaTags;
-pub(crate) use self::tags::rows_tag;
+pub(crate) use self::tags::{column_tag, rows_tag};
 use self::values::Calls;
 use crate::queries::completion::Execution;
 use crate::queries::effects::{Effects, Task};
@@ -46,6 +47,9 @@ pub(crate) struct Program<'a> {
     pub(crate) schema_tags: SchemaTags<'a>,
     pub(crate) reads: BTreeMap<FunctionId, Read<'a>>,
     pub(crate) names: Names<'a>,
+    /// The tags by hand that the comparison has accepted, although their statements bind other arguments: the
+    /// function, the tag and that argument.
+    pub(crate) unproved_ids: RefCell<BTreeSet<(FunctionId, String, String)>>,
     calls: Calls,
 }
 
@@ -67,7 +71,19 @@ impl<'a> Program<'a> {
         let reads = reads::of(effects, &attributes, &schema_tags);
         let names = Names::of(source);
         let calls = Calls::of(source, effects);
-        Self { source, schema, effects, attributes, graph, commits, schema_tags, reads, names, calls }
+        Self {
+            source,
+            schema,
+            effects,
+            attributes,
+            graph,
+            commits,
+            schema_tags,
+            reads,
+            names,
+            unproved_ids: RefCell::default(),
+            calls,
+        }
     }
 
     /// What the function invalidates, by itself or through helpers.

@@ -60,6 +60,11 @@ pub(crate) fn rows_tag(table: &str) -> String {
     format!("{}.{ROWS}", spelling(table))
 }
 
+/// The coarse tag for a use that selects its rows by this column.
+pub(crate) fn column_tag(table: &str, column: &str) -> String {
+    format!("{}.{column}", spelling(table))
+}
+
 /// A quoted name may have a colon or a brace, which mean something in a template.
 fn spelling(table: &str) -> String {
     table.replace(|letter: char| !letter.is_alphanumeric(), "_")

@@ -6,7 +6,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
-use super::effects::{ALL, Change, Kind};
 use crate::schema::{ColumnType, Schema};
 use crate::source::{FunctionId, ItemPath};
 
@@ -128,19 +127,5 @@ impl Id {
             ColumnType::Uuid | ColumnType::Blob => self != Self::Text,
             _ => false,
         }
-    }
-}
-
-impl Change {
-    /// Each value that the column has in the changed rows: the old one, and then the new one. `None` if one
-    /// of them is unknown.
-    pub(crate) fn bindings_of(&self, column: &str) -> Option<Vec<&Binding>> {
-        let old = self.before.get(column);
-        let new = self.after.get(column);
-        Some(match &self.kind {
-            Kind::Insert => vec![new?],
-            Kind::Update(set) if set.contains(column) || set.contains(ALL) => vec![old?, new?],
-            Kind::Update(_) | Kind::Delete => vec![old?],
-        })
     }
 }

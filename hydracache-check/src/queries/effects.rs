@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 
-use super::bindings::{Arguments, Bindings};
+use super::bindings::{Arguments, Binding, Bindings};
 use super::completion::Completion;
 use crate::schema::Place;
 use crate::source::{FunctionId, ItemPath};
@@ -72,6 +72,18 @@ impl Change {
             before: Bindings::new(),
             after: Bindings::new(),
         }
+    }
+
+    /// Each value that the column has in the changed rows: the old one, and then the new one. `None` if one
+    /// of them is unknown.
+    pub(crate) fn bindings_of(&self, column: &str) -> Option<Vec<&Binding>> {
+        let old = self.before.get(column);
+        let new = self.after.get(column);
+        Some(match &self.kind {
+            Kind::Insert => vec![new?],
+            Kind::Update(set) if set.contains(column) || set.contains(ALL) => vec![old?, new?],
+            Kind::Update(_) | Kind::Delete => vec![old?],
+        })
     }
 }
 

@@ -9,6 +9,15 @@ pub(super) fn add_bindings(changes: &mut [Change], schema: &Schema) {
     if changes.iter().all(|change| change.before.is_empty()) {
         return;
     }
+    // A partition does not list the foreign keys of its table, so the ways to it are unknown.
+    let is_partition =
+        |change: &Change| schema.tables.get(&change.table).is_some_and(|table| !table.parents.is_empty());
+    if changes.iter().any(is_partition) && changes.iter().any(|change| has_references_to(change, schema)) {
+        for change in changes {
+            change.before.clear();
+        }
+        return;
+    }
     let mut revised = Vec::new();
     for (at, change) in changes.iter().enumerate() {
         match ways_to(change, changes, schema)[..] {
@@ -27,6 +36,14 @@ pub(super) fn add_bindings(changes: &mut [Change], schema: &Schema) {
     for (at, before) in revised {
         changes[at].before = before;
     }
+}
+
+fn has_references_to(change: &Change, schema: &Schema) -> bool {
+    schema
+        .tables
+        .values()
+        .flat_map(|table| &table.references)
+        .any(|reference| reference.parent == change.table)
 }
 
 /// Each change and foreign key by which a cascade may make a change of this kind.

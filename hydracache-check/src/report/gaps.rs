@@ -86,6 +86,10 @@ fn notes(program: &Program, finding: &Finding) -> Vec<String> {
     if !tags.is_empty() {
         lines.push(format!("its tags: {tags}"));
     }
+    let wrong = finding.gaps.iter().flat_map(|gap| gap.concern.wrong_ids(program, finding.function));
+    for (tag, bound) in wrong.map(|other| (other.tag, other.bound)).collect::<BTreeSet<_>>() {
+        lines.push(format!("`{tag}` has the wrong id: the statement binds `{bound}`"));
+    }
     for early in BTreeSet::from_iter(finding.gaps.iter().filter_map(|gap| gap.too_early)) {
         let name = program.names.shortest(early);
         lines.push(format!("`{name}` invalidates before the commit, so a read can cache the old row again"));

@@ -22,6 +22,7 @@ pub(super) fn write(program: &Program) -> String {
     for (label, items) in [
         ("no query found", without_query(program)),
         ("trusted", trusted(program)),
+        ("ids taken for equal", unproved_ids(program)),
         ("not followed", not_followed(program, &in_reads)),
         ("not understood", not_understood(program, &in_reads)),
     ] {
@@ -51,6 +52,13 @@ fn trusted(program: &Program) -> BTreeSet<String> {
     writes
         .filter_map(|(&id, write)| Some(format!("{} ({})", program.names.shortest(id), write.trusted?)))
         .chain(decorators)
+        .collect()
+}
+
+fn unproved_ids(program: &Program) -> BTreeSet<String> {
+    let ids = program.unproved_ids.borrow();
+    ids.iter()
+        .map(|(id, tag, bound)| format!("{} (`{tag}` and `{bound}`)", program.names.shortest(*id)))
         .collect()
 }
 

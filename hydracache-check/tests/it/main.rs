@@ -7,6 +7,7 @@ mod calls;
 mod editing;
 mod exceptions;
 mod fixes;
+mod ids;
 mod layouts;
 mod orm;
 mod placement;

@@ -117,13 +117,16 @@ impl Body<'_> {
 
     /// For a call whose arguments are not known.
     fn add_callees(&mut self, callees: &[FunctionId]) {
-        self.add_call(callees, &[]);
+        self.add_call(callees, []);
     }
 
-    fn add_call(&mut self, callees: &[FunctionId], arguments: &[&Expr]) {
+    fn add_call<'e>(&mut self, callees: &[FunctionId], arguments: impl IntoIterator<Item = &'e Expr>) {
+        if callees.is_empty() {
+            return;
+        }
+        let values: Vec<_> = arguments.into_iter().map(|argument| self.scope.value_of(argument)).collect();
         for &callee in callees {
-            let values = arguments.iter().map(|argument| self.scope.value_of(argument));
-            self.effects.calls.entry(callee).or_default().push(values.collect());
+            self.effects.calls.entry(callee).or_default().push(values.clone());
         }
         self.effects.callees.extend(callees);
         if self.is_untracked {
@@ -160,7 +163,7 @@ impl Body<'_> {
         };
         let path = words(&callee.path);
         let Some((name, parent)) = path.split_last() else { return };
-        self.add_call(&self.scope.functions_at(&path, Some(call.args.len())), &Vec::from_iter(&call.args));
+        self.add_call(&self.scope.functions_at(&path, Some(call.args.len())), &call.args);
         self.add_handle_call(&self.scope.handles_at(parent), name);
 
         let is_untracked = self.scope.hides_reads(&path).unwrap_or(self.is_untracked);
@@ -182,7 +185,7 @@ impl Body<'_> {
         match self.scope.callees_of(call, usage) {
             _ if !handles.is_empty() => self.add_handle_call(&handles, &name),
             Callees::Known(callees) => {
-                self.add_call(&callees, &Vec::from_iter([&*call.receiver].into_iter().chain(&call.args)))
+                self.add_call(&callees, [&*call.receiver].into_iter().chain(&call.args))
             }
             Callees::Ambiguous => drop(self.effects.ambiguous.insert((name.clone(), call.args.len() + 1))),
             Callees::Foreign => self.effects.invalidations.extend(self.scope.invalidations_of(call)),

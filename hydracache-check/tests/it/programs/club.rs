@@ -39,5 +39,5 @@ fn page(id: i64) -> String {
 }
 
 fn count_badges(id: i64) -> i64 {
-    query("select count(*) from badges where user_id = $1", id)
+    super::sqlx::query("select count(*) from badges where user_id = $1").bind(id).fetch()
 }

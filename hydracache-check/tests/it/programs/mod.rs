@@ -2,6 +2,9 @@
 
 #![allow(dead_code, reason = "the check reads these functions, and nothing calls them")]
 
+mod bank;
+mod blog;
+pub(crate) mod blog_fixed;
 mod boats;
 mod club;
 mod computed;
@@ -16,6 +19,7 @@ mod ovens;
 mod shelf;
 mod songs;
 mod split;
+mod sqlx;
 mod untagged;
 mod worker;
 

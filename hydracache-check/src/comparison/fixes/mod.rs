@@ -3,18 +3,18 @@
 //! A fix must make the value fresh, and not only silence the check. So it has an id only if the query shows
 //! which column holds that id. A coarse fix needs no id, and always works.
 
-use std::collections::BTreeSet;
+mod exact;
 
 use hydracache_runtime::check_support::Row;
 use syn::{Item, Visibility};
 
+pub(crate) use self::exact::UNKNOWN_ID;
 use super::Gap;
 use crate::program::{Program, Read};
-use crate::queries::effects::{ALL, Kind, Use};
 use crate::source::{Function, FunctionId, Source};
 
 pub(crate) enum Fix {
-    /// Tags for the write, such as `books_of:{<the row's author_id>}`.
+    /// Tags for the write, such as `books_of:{author}` or `books_of:{<the row's author_id>}`.
     Exact(Vec<String>),
     /// A tag without an id for the write.
     SharedTag(String),
@@ -24,14 +24,6 @@ pub(crate) enum Fix {
     AllEntries { path: String },
     /// A new tag for the read and the write. It is a wildcard, because any other tag would narrow a list.
     NewTag { read: FunctionId, tag: String },
-}
-
-/// How an id begins that the user must fill in.
-pub(crate) const UNKNOWN_ID: &str = "<the row's ";
-
-/// A placeholder that does not compile, so that nobody can paste it as a tag.
-fn unknown_id(column: &str) -> String {
-    format!("{{{UNKNOWN_ID}{column}>}}")
 }
 
 /// The exact fix if there is one, and then a coarse one.
@@ -61,37 +53,7 @@ struct Choice<'a> {
     row: Row,
 }
 
-/// A tag with one placeholder: `user:{id}:orders` has `user:`, `id` and `:orders`.
-struct Template<'a> {
-    before: &'a str,
-    argument: &'a str,
-    after: &'a str,
-}
-
 impl Choice<'_> {
-    fn exact(&self) -> Option<Vec<String>> {
-        // A list with a limit also depends on rows that it does not contain, so its own tag is the safer one.
-        if self.read.links.is_list() {
-            self.tags_of_arguments().or_else(|| self.tag_of_row())
-        } else {
-            self.tag_of_row().or_else(|| self.tags_of_arguments())
-        }
-    }
-
-    /// `user:{<the row's id>}`, if the read contains the row or depends on any row.
-    fn tag_of_row(&self) -> Option<Vec<String>> {
-        // The write does not know which rows its cascade changes.
-        if self.gap.concern.change.cascade_of.is_some() {
-            return None;
-        }
-        let mut wildcards = self.tags.iter().filter_map(|tag| tag.strip_suffix(":*"));
-        let entity =
-            wildcards.find(|name| self.is_name_of_table(name)).or_else(|| self.contained_entity())?;
-        let [key] = &self.program.schema.tables.get(self.table)?.key[..] else { return None };
-        let works = self.read.links.is_invalidated_by(&format!("{entity}:{{}}"), self.row);
-        works.then(|| vec![format!("{entity}:{}", unknown_id(key))])
-    }
-
     /// The table's entity, if the read returns the rows that it uses. A second use may be a join with other
     /// rows of the same table.
     fn contained_entity(&self) -> Option<&'static str> {
@@ -103,78 +65,6 @@ impl Choice<'_> {
         with_id
             .map(|entity| entity.entity())
             .find(|name| self.is_name_of_table(name) && self.read.links.contains_rows_of(name))
-    }
-
-    /// For each use, the read's tag whose placeholder is the value of one of the row's columns.
-    fn tags_of_arguments(&self) -> Option<Vec<String>> {
-        let mut tags = Vec::new();
-        let mut seen = BTreeSet::new();
-        for used in &self.gap.concern.uses {
-            let (Template { before, after, .. }, column) = self.tags.iter().find_map(|tag| {
-                let template = Template::of(tag)?;
-                let column =
-                    used.selectors.iter().find(|column| self.holds_argument(used, column, &template))?;
-                Some((template, column))
-            })?;
-            if seen.insert((before, column, after)) {
-                tags.extend(
-                    self.versions_of(column)?.iter().map(|version| {
-                        format!("{before}{}{after}", unknown_id(&format!("{version}{column}")))
-                    }),
-                );
-            }
-        }
-        Some(tags)
-    }
-
-    fn holds_argument(&self, used: &Use, column: &str, template: &Template) -> bool {
-        let subject = template.before.trim_end_matches(':');
-        let parent = column.trim_end_matches("_id");
-        let argument = template.argument.replace('.', "_");
-        // The read's only query has one parameter, which must come from its only argument.
-        let statements = self.read.body.iter().flat_map(|&id| &self.program.effects[id].statements);
-        let is_only_parameter = statements.count() == 1
-            && self.read.follows.len() == 1
-            && self.read.uses.iter().all(|other| other.selectors.len() <= 1)
-            && self.read.site.key_template() == format!("{{{}}}", template.argument);
-        let is_named_alike = if column == "id" {
-            // A second use of the table may find a row by another id, such as that of the parent.
-            let uses = self.read.uses.iter().filter(|other| other.table == self.table).count();
-            uses == 1
-                && (self.is_name_of_table(subject) || self.is_name_of_table(argument.trim_end_matches("_id")))
-        } else {
-            argument.trim_end_matches("_id") == parent
-                || subject == parent
-                || (used.selectors.len() == 1 && subject.strip_suffix("_of") == Some(self.table))
-        };
-        is_only_parameter || is_named_alike
-    }
-
-    /// Which values of the column the write must invalidate. `None` if it cannot know them.
-    fn versions_of(&self, column: &str) -> Option<&'static [&'static str]> {
-        let change = &self.gap.concern.change;
-        let table = self.program.schema.tables.get(self.table);
-        let is_key = table.is_some_and(|table| table.key == [column]);
-        let is_set = matches!(&change.kind, Kind::Update(set) if set.contains(column) || (set.contains(ALL) && !is_key));
-        if let Some(parent) = &change.cascade_of {
-            let is_known = self.changes_directly(parent)
-                && table?.references.iter().any(|to| to.parent == *parent && to.columns == [column]);
-            return is_known.then_some(if is_set { &["old "] } else { &[""] });
-        }
-        let covers_old =
-            self.tags_of_write().any(|tag| self.read.links.is_invalidated_by(tag, Row::Contained));
-        Some(match (is_set, covers_old) {
-            (false, _) => &[""],
-            (true, true) => &["new "],
-            (true, false) => &["old ", "new "],
-        })
-    }
-
-    /// The write knows the ids of its own rows, but not those in the middle of a cascade.
-    fn changes_directly(&self, table: &str) -> bool {
-        let statements = self.program.effects[self.gap.write].statements.iter();
-        let mut changes = statements.filter(|own| own.line == self.gap.line).flat_map(|own| &own.changes);
-        changes.any(|change| change.table == table && change.cascade_of.is_none())
     }
 
     fn coarse(&self) -> Fix {
@@ -283,14 +173,5 @@ fn is_next_to_visible_type(source: &Source, method: &Function, write: &Function)
         Some((_, Visibility::Restricted(to))) if to.path.is_ident("crate") => write.path[0] == module[0],
         Some(_) => write.path.starts_with(module),
         None => false,
-    }
-}
-
-impl<'a> Template<'a> {
-    fn of(tag: &'a str) -> Option<Self> {
-        let (before, rest) = tag.split_once('{')?;
-        let (argument, after) = rest.split_once('}')?;
-        let is_plain = !argument.contains(['(', ' ', '{']) && !after.contains('{');
-        is_plain.then_some(Self { before, argument, after })
     }
 }

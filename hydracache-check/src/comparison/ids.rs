@@ -1,0 +1,175 @@
+//! Chooses the ids of an exact tag, such as `posts.topic_id:{topic}`, and proves them again on each run.
+
+use std::collections::BTreeSet;
+use std::ptr;
+
+use super::template::Template;
+use crate::program::{Invalidations, Program, column_tag};
+use crate::queries::bindings::{Id, Type, Value};
+use crate::queries::effects::{Change, Use};
+use crate::source::FunctionId;
+
+/// A column that must equal one argument of a cached function.
+pub(super) struct Selection<'a> {
+    pub(super) table: &'a str,
+    pub(super) column: &'a str,
+    pub(super) argument: Value,
+    /// Whether the argument can be the id in an exact tag.
+    is_exact: bool,
+}
+
+impl<'a> Selection<'a> {
+    /// Those of a use of `read`, with the arguments of the function that owns its entries.
+    pub(super) fn all_of(program: &Program<'a>, read: FunctionId, used: &'a Use) -> Vec<Self> {
+        let owner = program.owner_of_entries(read);
+        if owner != read {
+            return Self::of_single_read(program, owner, used);
+        }
+        let mut selections = Vec::new();
+        for (column, binding) in &used.bindings {
+            let Some(values) = program.values_in(read, binding) else { continue };
+            if let (Some(argument), 1) = (values.first(), values.len())
+                && program.schema.has_column(&used.table, column)
+            {
+                let is_exact = binding.is_exact && argument.of_type.id().is_some();
+                selections.push(Self { table: &used.table, column, argument: argument.clone(), is_exact });
+            }
+        }
+        selections
+    }
+
+    /// A bulk read with `id = any($1)` loads the entries of a single read with `id = $1`.
+    fn of_single_read(program: &Program<'a>, single: FunctionId, in_bulk: &Use) -> Vec<Self> {
+        let mut uses = program.reads[&single].uses.iter().filter(|used| used.table == in_bulk.table);
+        let (Some(used), None, true) = (uses.next(), uses.next(), program.owner_of_entries(single) == single)
+        else {
+            return Vec::new();
+        };
+        let mut selections = Self::all_of(program, single, used);
+        selections.retain(|selection| in_bulk.selectors.contains(selection.column));
+        selections
+    }
+
+    /// The one for the exact tag. Each further tag would also bring the read the writes for other entries.
+    pub(super) fn best_of(program: &Program<'a>, read: FunctionId, used: &'a Use) -> Option<Self> {
+        let owner = &program.reads[&program.owner_of_entries(read)];
+        let tags = owner.links.tags();
+        let key = &program.schema.tables.get(&used.table)?.key;
+        let mut selections = Self::all_of(program, read, used);
+        selections.retain(|selection| selection.fits_into_tag(owner.site.key_template()));
+        selections.into_iter().min_by_key(|selection| {
+            let is_new = !tags.contains(&Some(&selection.tag_for(&selection.argument)));
+            // The end of the key is best. Its start is worse than any other column, because that is often a
+            // tenant.
+            let from_end = key.iter().rev().position(|column| column == selection.column);
+            (is_new, from_end.map_or(1, |position| 2 * position))
+        })
+    }
+
+    /// What is in the key implements `KeySegment`, and a reload in the background still has it.
+    fn fits_into_tag(&self, key_template: &str) -> bool {
+        let Value { path, of_type, .. } = &self.argument;
+        // A struct in the key does not show that the `uuid` feature is on.
+        let shortest =
+            if matches!(of_type, Type::Id(Id::Uuid) | Type::Optional(Id::Uuid)) { path.len() } else { 1 };
+        let key = key_template.replace("r#", "");
+        let is_in_key =
+            (shortest..=path.len()).any(|end| key.contains(&format!("{{{}}}", path[..end].join("."))));
+        let is_plain = self.column.chars().all(|letter| letter.is_alphanumeric() || letter == '_');
+        self.is_exact && is_in_key && is_plain
+    }
+
+    /// What `write` has for each value of the column in the changed rows. `None` if one is unknown, or may
+    /// give another tag than the read's argument.
+    pub(super) fn ids_in(
+        &self,
+        program: &Program,
+        write: FunctionId,
+        change: &Change,
+    ) -> Option<BTreeSet<Value>> {
+        let ids = program.ids_in(write, &change.bindings_of(self.column)?)?;
+        ids.iter().all(|id| self.is_spelled_like(id)).then_some(ids)
+    }
+
+    pub(super) fn is_spelled_like(&self, id: &Value) -> bool {
+        self.is_exact && id.of_type.is_spelled_like(&self.argument.of_type)
+    }
+
+    pub(super) fn coarse_tag(&self) -> String {
+        column_tag(self.table, self.column)
+    }
+
+    pub(super) fn tag_for(&self, id: &Value) -> String {
+        format!("{}:{{{}}}", self.coarse_tag(), id.placeholder())
+    }
+}
+
+/// The question whether one of a function's tags has the right id for a change and a use.
+pub(super) struct Claim<'c, 'a> {
+    pub(super) program: &'c Program<'a>,
+    pub(super) function: FunctionId,
+    /// The invalidations of the function, or of a helper, that have the tag.
+    pub(super) write: &'c Invalidations,
+    pub(super) tag: Template<'c>,
+    pub(super) change: &'c Change,
+    pub(super) read: FunctionId,
+    pub(super) used: &'a Use,
+}
+
+impl Claim<'_, '_> {
+    /// For an exact tag that is named after the schema.
+    pub(super) fn is_proved(&self) -> bool {
+        let of_read = self.tags_of_read();
+        let wildcard = format!("{}*", self.tag.before);
+        // Any id reaches a wildcard. Without a tag of its own, the read has one by hand on an entity.
+        if of_read.is_empty() || self.program.reads[&self.owner()].links.tags().contains(&Some(&wildcard)) {
+            return true;
+        }
+        Selection::all_of(self.program, self.read, self.used).iter().any(|selection| {
+            let is_meant = self.tag.before.strip_suffix(':') == Some(&selection.coarse_tag());
+            is_meant
+                && of_read.iter().any(|tag| tag.refers_to(&selection.argument))
+                && self.has_ids_for(selection)
+        })
+    }
+
+    fn has_ids_for(&self, selection: &Selection) -> bool {
+        let of_write = self.tags_of_write();
+        let is_there = |id: &Value| of_write.iter().any(|tag| tag.refers_to(id));
+        // The fix mode writes no loop, method or helper. Their author knows more than the check.
+        let could_be_written = self.is_own_argument(self.tag) || (self.is_own() && self.tag.is_result());
+        !could_be_written
+            || selection
+                .ids_in(self.program, self.function, self.change)
+                .is_some_and(|ids| ids.iter().all(is_there))
+    }
+
+    pub(super) fn owner(&self) -> FunctionId {
+        self.program.owner_of_entries(self.read)
+    }
+
+    /// The read's tags that are like this one.
+    pub(super) fn tags_of_read(&self) -> Vec<Template<'static>> {
+        let tags = self.program.reads[&self.owner()].links.tags().into_iter().flatten();
+        tags.filter_map(Template::of).filter(|tag| self.tag.is_like(*tag)).collect()
+    }
+
+    /// The write's tags that are like this one, including itself.
+    pub(super) fn tags_of_write(&self) -> Vec<Template<'_>> {
+        self.write
+            .tags
+            .iter()
+            .filter_map(|tag| Template::of(tag))
+            .filter(|tag| self.tag.is_like(*tag))
+            .collect()
+    }
+
+    /// Whether the function itself has the tag, with one of its arguments.
+    pub(super) fn is_own_argument(&self, tag: Template) -> bool {
+        self.is_own() && tag.is_argument_of(&self.program.source.functions[self.function])
+    }
+
+    fn is_own(&self) -> bool {
+        self.program.attributes.writes.get(&self.function).is_some_and(|own| ptr::eq(own, self.write))
+    }
+}

@@ -1,0 +1,65 @@
+//! A tag with one placeholder.
+
+use syn::visit::Visit;
+
+use crate::queries::bindings::{RESULT, Value};
+use crate::source::{Function, name_of};
+
+/// `user:{id}:orders` has `user:`, `id` and `:orders`.
+#[derive(Clone, Copy)]
+pub(super) struct Template<'a> {
+    pub(super) before: &'a str,
+    pub(super) placeholder: &'a str,
+    pub(super) after: &'a str,
+}
+
+impl<'a> Template<'a> {
+    pub(super) fn of(tag: &'a str) -> Option<Self> {
+        let (before, rest) = tag.split_once('{')?;
+        let (placeholder, after) = rest.split_once('}')?;
+        let is_single = !placeholder.contains('{') && !after.contains('{');
+        is_single.then_some(Self { before, placeholder, after })
+    }
+
+    /// Whether both give the same tag for the same id.
+    pub(super) fn is_like(self, other: Self) -> bool {
+        (self.before, self.after) == (other.before, other.after)
+    }
+
+    /// The tag with another placeholder.
+    pub(super) fn with(self, placeholder: &str) -> String {
+        format!("{}{{{placeholder}}}{}", self.before, self.after)
+    }
+
+    /// The variable in the placeholder, and then its fields.
+    pub(super) fn path(self) -> impl Iterator<Item = &'a str> {
+        self.placeholder.split('.').map(|name| name.trim().trim_start_matches("r#"))
+    }
+
+    pub(super) fn refers_to(self, value: &Value) -> bool {
+        self.path().eq(&value.path)
+    }
+
+    pub(super) fn is_result(self) -> bool {
+        self.is_plain() && self.path().next() == Some(RESULT)
+    }
+
+    /// Whether the placeholder is an argument or its field, and not a method or the variable of a loop.
+    pub(super) fn is_argument_of(self, function: &Function) -> bool {
+        let mut names = Names(vec!["self".to_owned()]);
+        function.signature.iter().flat_map(|own| &own.inputs).for_each(|input| names.visit_fn_arg(input));
+        self.is_plain() && names.0.iter().any(|name| self.path().next() == Some(name))
+    }
+
+    fn is_plain(self) -> bool {
+        !self.placeholder.contains('(')
+    }
+}
+
+struct Names(Vec<String>);
+
+impl Visit<'_> for Names {
+    fn visit_pat_ident(&mut self, variable: &syn::PatIdent) {
+        self.0.push(name_of(&variable.ident));
+    }
+}

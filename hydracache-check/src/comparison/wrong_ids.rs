@@ -1,0 +1,162 @@
+//! Finds a tag by hand that has another argument than its statement binds.
+//!
+//! Its author may know more than the check. So the id is wrong only if the tag has no other way to the read.
+
+use std::collections::BTreeSet;
+
+use hydracache_runtime::check_support::Row;
+use syn::visit::{self, Visit};
+use syn::{BinOp, Expr};
+
+use super::ids::{Claim, Selection};
+use super::template::Template;
+use crate::program::{Program, reachable};
+use crate::queries::bindings::{Binding, Value};
+use crate::source::{Function, FunctionId, last_word, macro_contents, name_of};
+
+/// The argument that a tag should have.
+pub(crate) struct OtherId {
+    pub(crate) tag: String,
+    pub(crate) bound: String,
+    /// Both have the same name, or the function compares them.
+    pub(crate) may_be_equal: bool,
+}
+
+impl Claim<'_, '_> {
+    pub(super) fn other_id(&self) -> Option<OtherId> {
+        let of_write = self.tags_of_write();
+        if !of_write.iter().all(|tag| self.is_own_argument(*tag)) {
+            return None;
+        }
+        let mut missing = Vec::new();
+        for column in self.columns()? {
+            // After a move, a list that contains the row needs no tag for the old value.
+            let binding = self.change.bindings_of(column)?.pop()?;
+            let values = self.program.values_in(self.function, binding)?;
+            let lacks = |value: &&Value| !of_write.iter().any(|tag| may_wrap(*tag, value));
+            missing.push(values.iter().find(|value| !value.is_result() && lacks(value))?.clone());
+            if self.has_invalidating_callee(binding) {
+                return None;
+            }
+        }
+        let bound = missing.first()?;
+        let function = &self.program.source.functions[self.function];
+        let may_be_equal = missing.iter().any(|value| {
+            let name = Name::of(value.path.iter().map(String::as_str));
+            name.is_like(&Name::of(self.tag.path())) || compares(function, &name, &Name::of(self.tag.path()))
+        });
+        Some(OtherId { tag: self.tag.with(self.tag.placeholder), bound: bound.placeholder(), may_be_equal })
+    }
+
+    /// Whether a callee on the way to the statement has its own tags, which may have the missing id.
+    fn has_invalidating_callee(&self, binding: &Binding) -> bool {
+        let program = self.program;
+        let callees = |id: FunctionId| program.effects[id].callees.iter().copied();
+        reachable(callees(self.function), callees).into_iter().any(|callee| {
+            program.invalidations(callee).next().is_some() && program.values_in(callee, binding).is_some()
+        })
+    }
+
+    /// Each column by whose value the tag may reach the read. `None` if it has another way.
+    fn columns(&self) -> Option<Vec<&str>> {
+        let read = &self.program.reads[&self.owner()];
+        let selections = Selection::all_of(self.program, self.read, self.used);
+        let mut columns = Vec::new();
+        for tag in read.links.tags().into_iter().flatten() {
+            match Template::of(tag) {
+                Some(own) if own.is_like(self.tag) => {
+                    columns
+                        .push(selections.iter().find(|selection| own.refers_to(&selection.argument))?.column);
+                }
+                Some(_) => {}
+                // A wildcard, a fixed id, or several placeholders.
+                None if tag.contains(':') && self.tag.before.split(':').next() == tag.split(':').next() => {
+                    return None;
+                }
+                None => {}
+            }
+        }
+        let entity = self.tag.before.trim_end_matches(':');
+        if read.links.contains_rows_of(entity) {
+            let is_returned = read.links.entity() == Some(entity);
+            let follows_any_row =
+                read.links.is_list() && read.links.is_invalidated_by(&self.tag.with(""), Row::New);
+            let is_single = is_returned && !read.links.is_list();
+            match id_column(self.program, entity, &self.used.table) {
+                _ if is_returned && follows_any_row => return None,
+                // A new row also ends a cached `None`, whatever its id is.
+                Some(column) if self.used.by_key || !is_single => columns.push(column),
+                None if is_single => {}
+                _ => return None,
+            }
+        }
+        Some(columns)
+    }
+}
+
+/// The column with the id of this entity, if the entity belongs to the table.
+pub(super) fn id_column(program: &Program, entity: &str, table: &str) -> Option<&'static str> {
+    let mut types = program.attributes.entities_of_table(table).filter(|own| own.entity() == entity);
+    types.find_map(|own| own.id_column()).filter(|column| program.schema.has_column(table, column))
+}
+
+/// `{id}` may be a wrapper around `id.0`.
+fn may_wrap(tag: Template, value: &Value) -> bool {
+    tag.path().zip(&value.path).all(|(one, other)| one == other)
+}
+
+/// A variable and its named fields.
+struct Name<'n>(Vec<&'n str>);
+
+impl<'n> Name<'n> {
+    fn of(path: impl Iterator<Item = &'n str>) -> Self {
+        Self(path.filter(|part| part.parse::<usize>().is_err()).collect())
+    }
+
+    /// `id` is like `edit.id`, and `user_id` like `user.id`. But `from.id` is not like `to.id`.
+    fn is_like(&self, other: &Self) -> bool {
+        let (shorter, longer) =
+            if self.0.len() <= other.0.len() { (&self.0, &other.0) } else { (&other.0, &self.0) };
+        (0..longer.len()).any(|start| longer[start..].join("_") == shorter.join("_"))
+    }
+}
+
+/// Whether the function has a comparison that mentions both.
+fn compares(function: &Function, one: &Name, other: &Name) -> bool {
+    let mut comparisons = Comparisons(Vec::new());
+    comparisons.visit_block(&function.body);
+    comparisons.0.iter().any(|words| one.0.iter().chain(&other.0).all(|word| words.contains(*word)))
+}
+
+/// The variables and fields in each comparison.
+struct Comparisons(Vec<BTreeSet<String>>);
+
+impl Visit<'_> for Comparisons {
+    fn visit_expr(&mut self, expr: &Expr) {
+        if matches!(expr, Expr::Binary(binary) if matches!(binary.op, BinOp::Eq(_) | BinOp::Ne(_))) {
+            let mut words = Words::default();
+            words.visit_expr(expr);
+            self.0.push(words.0);
+        }
+        visit::visit_expr(self, expr);
+    }
+
+    fn visit_macro(&mut self, call: &syn::Macro) {
+        let code = macro_contents(call).0;
+        if last_word(&call.path).ends_with("_eq") {
+            let mut words = Words::default();
+            code.iter().for_each(|statement| words.visit_stmt(statement));
+            self.0.push(words.0);
+        }
+        code.iter().for_each(|statement| self.visit_stmt(statement));
+    }
+}
+
+#[derive(Default)]
+struct Words(BTreeSet<String>);
+
+impl Visit<'_> for Words {
+    fn visit_ident(&mut self, name: &syn::Ident) {
+        self.0.insert(name_of(name));
+    }
+}

@@ -1,0 +1,107 @@
+//! `blog.rs` is a program before the fix mode, and `blog_fixed.rs` the same program after it.
+
+use std::collections::HashMap;
+
+use hydracache::{KeySegment, cached, cached_impl};
+
+use super::sqlx::{query, query_scalar};
+
+const SCHEMA: &str = "create table articles (id integer primary key, author int, title text);
+    create table remarks (id integer primary key, article int references articles on delete cascade, body text);
+    create table stars (tenant int, reader int, primary key (tenant, reader));
+    create table handles (name varchar(20) primary key);
+    create table labels (name text primary key)";
+
+#[derive(Clone, KeySegment)]
+struct Label(String);
+
+pub(crate) struct Edit {
+    pub(crate) article: i32,
+}
+
+#[cached]
+pub(crate) fn title(id: i64) -> Option<String> {
+    query("select title from articles where id = ?").bind(id).fetch()
+}
+
+#[cached(bulk = ids, entries = title(*ids))]
+fn titles(ids: &[i64]) -> HashMap<i64, Option<String>> {
+    query("select id, title from articles where id = any($1)").bind(ids).fetch()
+}
+
+#[cached]
+pub(crate) fn remarks(article: u64) -> Vec<String> {
+    load_remarks(article)
+}
+
+fn load_remarks(of: u64) -> Vec<String> {
+    query("select body from remarks where article = ?").bind(of).fetch()
+}
+
+#[cached]
+fn is_taken(name: &str) -> bool {
+    query("select count(*) from handles where name = ?").bind(name).fetch()
+}
+
+#[cached]
+fn has_label(label: &Label) -> bool {
+    query("select count(*) from labels where name = ?").bind(label).fetch()
+}
+
+struct Stars {
+    tenant: i64,
+}
+
+#[cached_impl]
+impl Stars {
+    #[cached(key = "{self.tenant}:{reader}")]
+    fn has(&self, reader: i64) -> bool {
+        query("select 1 from stars where tenant = ? and reader = ?").bind(self.tenant).bind(reader).fetch()
+    }
+
+    #[cached(key = "{self.tenant}")]
+    fn count(&self) -> i64 {
+        query("select count(*) from stars where tenant = ?").bind(self.tenant).fetch()
+    }
+
+    fn add(&self, reader: i64) {
+        query("insert into stars (tenant, reader) values (?, ?)").bind(self.tenant).bind(reader).execute();
+    }
+
+    fn clear(&self) {
+        query("delete from stars where tenant = ?").bind(self.tenant).execute();
+    }
+}
+
+pub(crate) fn publish(title: &str) -> Result<i64, ()> {
+    query_scalar("insert into articles (title) values (?) returning id").bind(title).fetch_one()
+}
+
+pub(crate) fn retitle(edit: &Edit, other: i32) {
+    query("update articles set title = ? where id = ?").bind(other).bind(edit.article).execute();
+}
+
+pub(crate) fn retract(id: i64) {
+    query("delete from articles where id = ?").bind(id).execute();
+}
+
+fn merge(from: i64, to: i64) {
+    query("update remarks set article = ? where article = ?").bind(to).bind(from).execute();
+}
+
+pub(crate) fn answer(article: i64, remark: i64) {
+    query("insert into remarks (article) values (?)").bind(article).execute();
+    query("update remarks set body = 'answered' where id = ?").bind(remark).execute();
+}
+
+fn take(name: &str) {
+    query("insert into handles (name) values (?)").bind(name).execute();
+}
+
+fn add_label(label: Label) {
+    query("insert into labels (name) values (?)").bind(label).execute();
+}
+
+fn remove_label(name: &str) {
+    query("delete from labels where name = ?").bind(name).execute();
+}
