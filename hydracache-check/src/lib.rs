@@ -37,7 +37,8 @@
 //! A write includes what its triggers change. A read has the queries of the functions that it calls. A write
 //! is covered if its own function invalidates the read, or if each caller is covered.
 //!
-//! The check compares tables and columns, but not ids. HydraCache's audit finds a tag with the wrong id.
+//! It compares an id only where SQL in a string binds an argument to a column. HydraCache's audit finds the
+//! other wrong ids.
 //!
 //! # Doubt
 //!
