@@ -66,7 +66,7 @@ impl Builder {
             }
             (Kind::DropKey, _) => steps.extend(drop_key(table, self.last("name", 0))),
             (Kind::CreateTable, Some(table)) => {
-                steps.push(Step::Add(format!(r#"create table "{table}" ()"#)))
+                steps.push(Step::Add(format!(r#"create table "{table}" ()"#)));
             }
             (Kind::RenameTable, _) => steps.push(match (table, self.last("table", 1).and_then(Term::name)) {
                 (Some(old), Some(new)) => Step::Add(format!(r#"alter table "{old}" rename to "{new}""#)),
@@ -120,25 +120,22 @@ impl Builder {
     }
 
     fn key_as_sql(&self, table: Option<&str>) -> Option<String> {
-        let mut sql = format!(r#"alter table "{}" add"#, table?);
+        let mut parts = vec![format!(r#"alter table "{}" add"#, table?)];
         if let Some(name) = self.last("name", 0).and_then(Term::name) {
-            sql += &format!(r#" constraint "{name}""#);
+            parts.push(format!(r#"constraint "{name}""#));
         }
-        let (_, parent) = self.calls.iter().rfind(|(method, _)| method == "to" || method == "to_tbl")?;
-        let columns = self.columns("from", "from_col")?;
-        let parent_columns = self.columns("to", "to_col")?;
-        sql += &format!(
-            r#" foreign key ({columns}) references "{}" ({parent_columns})"#,
-            parent.first()?.name()?
-        );
+        parts.push(format!("foreign key ({})", self.columns("from", "from_col")?));
+        let (_, arguments) = self.calls.iter().rfind(|(method, _)| method == "to" || method == "to_tbl")?;
+        let parent = arguments.first()?.name()?;
+        parts.push(format!(r#"references "{parent}" ({})"#, self.columns("to", "to_col")?));
         for (method, event) in [("on_delete", "delete"), ("on_update", "update")] {
             match self.last(method, 0) {
-                Some(Term::Action(action)) => sql += &format!(" on {event} {action}"),
+                Some(Term::Action(action)) => parts.push(format!("on {event} {action}")),
                 Some(_) => return None,
                 None => {}
             }
         }
-        Some(sql)
+        Some(parts.join(" "))
     }
 
     /// Each call adds its columns to those of the earlier ones.
