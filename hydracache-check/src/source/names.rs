@@ -1,7 +1,7 @@
 //! Resolves a path through imports, globs, re-exports and type aliases.
 
 use std::cell::RefCell;
-use std::collections::{HashMap, HashSet};
+use std::collections::{BTreeMap, HashMap, HashSet};
 
 use syn::{Item, UseTree, Visibility};
 
@@ -17,13 +17,13 @@ pub(super) struct Scope {
     pub(super) globs: Vec<Vec<String>>,
 }
 
-/// A path as it is written in a module.
-type Mention = (ModuleId, Vec<String>);
+/// What each path means, as it is written in one module.
+type Meanings = HashMap<Vec<String>, Vec<ItemPath>>;
 
 /// Earlier answers, because a module mentions the same paths many times.
 #[derive(Default)]
 pub(super) struct Resolved {
-    paths: RefCell<HashMap<Mention, Vec<ItemPath>>>,
+    paths: RefCell<BTreeMap<ModuleId, Meanings>>,
     globs: RefCell<HashMap<ModuleId, Vec<ItemPath>>>,
 }
 
@@ -81,12 +81,11 @@ impl Source {
     /// A name that the source does not declare may come from a macro or another crate. It then gives one path
     /// for each glob import, one in the module itself, and the path as written.
     pub(crate) fn resolve(&self, module: ModuleId, path: &[String]) -> Vec<ItemPath> {
-        let key = (module, path.to_vec());
-        if let Some(known) = self.resolved.paths.borrow().get(&key) {
+        if let Some(known) = self.resolved.paths.borrow().get(&module).and_then(|known| known.get(path)) {
             return known.clone();
         }
         let found = Search { source: self, followed: HashMap::new() }.path(module, path, true);
-        self.resolved.paths.borrow_mut().insert(key, found.clone());
+        self.resolved.paths.borrow_mut().entry(module).or_default().insert(path.to_vec(), found.clone());
         found
     }
 

@@ -1,7 +1,8 @@
 //! The fields and methods of a generic type, such as a program's own `Checked<T>`, for given type arguments.
 
-use syn::{GenericArgument, Member, PathArguments, ReturnType, Type};
+use syn::{Member, ReturnType, Type};
 
+use super::types::type_arguments;
 use super::{Catalog, Scope};
 use crate::queries::orm::value::Value;
 use crate::source::{Function, last_word, name_of};
@@ -38,19 +39,4 @@ impl Catalog<'_> {
         // With other fields, `deref` may return one of those.
         (has_deref && item.fields.len() == 1).then_some(content)
     }
-}
-
-pub(super) fn type_arguments(path: &syn::Path) -> Vec<&Type> {
-    let Some(PathArguments::AngleBracketed(list)) = path.segments.last().map(|last| &last.arguments) else {
-        return Vec::new();
-    };
-    let mut types = Vec::new();
-    for argument in &list.args {
-        match argument {
-            GenericArgument::Type(content) => types.push(content),
-            GenericArgument::AssocType(content) => types.push(&content.ty),
-            _ => {}
-        }
-    }
-    types
 }

@@ -1,8 +1,7 @@
 //! The value that a declared type stands for.
 
-use syn::{Type, TypeParamBound, WherePredicate};
+use syn::{GenericArgument, PathArguments, Type, TypeParamBound, WherePredicate};
 
-use super::generics::type_arguments;
 use super::{Catalog, Library};
 use crate::queries::effects::ALL;
 use crate::queries::orm::value::{ActiveModel, Column, Origin, Value};
@@ -179,6 +178,21 @@ impl Catalog<'_> {
         }
         Value::Unknown
     }
+}
+
+pub(super) fn type_arguments(path: &syn::Path) -> Vec<&Type> {
+    let Some(PathArguments::AngleBracketed(list)) = path.segments.last().map(|last| &last.arguments) else {
+        return Vec::new();
+    };
+    let mut types = Vec::new();
+    for argument in &list.args {
+        match argument {
+            GenericArgument::Type(content) => types.push(content),
+            GenericArgument::AssocType(content) => types.push(&content.ty),
+            _ => {}
+        }
+    }
+    types
 }
 
 pub(crate) fn is_connection_type(name: &str) -> bool {
