@@ -1,8 +1,8 @@
 //! Parses the Rust files, and gives each its module path.
 //!
 //! It follows `mod` from the root of each crate. A file that no `mod` declares is still read, because a macro
-//! may include it. Its directory then gives its path. If such a file does not parse and no macro names it, the
-//! compiler cannot have read it either. It is a template or a draft.
+//! may include it. Its directory then gives its path. If such a file does not parse and no macro names it,
+//! the compiler cannot have read it either. It is a template or a draft.
 
 use std::collections::{HashMap, HashSet};
 use std::path::{Path, PathBuf};

@@ -5,47 +5,13 @@
 use syn::visit::Visit;
 use syn::{Block, Expr, Stmt};
 
+use super::picks::Picks;
 use super::scope::Scope;
 use crate::source::{last_word, name_of};
 use crate::tokens::HOLE;
 
 /// Each variant is parsed, and each choice multiplies their number.
 const MAX_VARIANTS: usize = 64;
-
-/// The branch that one evaluation takes at each choice. It counts through all combinations.
-#[derive(Default)]
-pub(super) struct Picks {
-    choices: Vec<Pick>,
-    next: usize,
-}
-
-struct Pick {
-    taken: usize,
-    branches: usize,
-}
-
-impl Picks {
-    fn take(&mut self, branches: usize) -> usize {
-        if self.next == self.choices.len() {
-            self.choices.push(Pick { taken: 0, branches });
-        }
-        self.next += 1;
-        self.choices[self.next - 1].taken
-    }
-
-    /// Returns `false` after the last combination.
-    fn advance(&mut self) -> bool {
-        self.next = 0;
-        while let Some(last) = self.choices.last_mut() {
-            last.taken += 1;
-            if last.taken < last.branches {
-                return true;
-            }
-            self.choices.pop();
-        }
-        false
-    }
-}
 
 impl Scope<'_> {
     /// Each text that the expression may have. Empty if it has no choice, too many, or a branch that is not a

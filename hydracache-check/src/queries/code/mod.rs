@@ -7,7 +7,7 @@
 //! | `expressions.rs` | the type of an expression |
 //! | `calls.rs` | which functions a call means |
 //! | `text.rs` | the value of a string expression |
-//! | `choices.rs` | the values of a string that contains an `if` or a `match` |
+//! | `choices.rs`, `picks.rs` | the values of a string that contains an `if` or a `match` |
 //! | `strings.rs` | collects a body's strings, and joins the pieces of a builder |
 //! | `bindings/` | which argument is bound to which parameter |
 //! | `manual.rs` | what a manual invalidation covers |
@@ -26,6 +26,7 @@ mod connections;
 mod expressions;
 mod index;
 mod manual;
+mod picks;
 mod scope;
 mod strings;
 mod tasks;

@@ -5,8 +5,8 @@ use std::cell::RefCell;
 use syn::visit::{self, Visit};
 use syn::{Expr, FnArg, Item, Member, Pat, ReturnType, Type};
 
-use super::choices::Picks;
 use super::index::Index;
+use super::picks::Picks;
 use crate::queries::bindings::Value;
 use crate::queries::effects::Invalidation;
 use crate::source::{Function, ItemPath, ModuleId, name_of, words};
