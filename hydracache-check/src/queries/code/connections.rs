@@ -5,7 +5,7 @@ use std::collections::{HashMap, HashSet};
 
 use syn::Item;
 
-use super::scope::{Scope, Types, Variable};
+use super::scope::{Scope, Types, Variable, has_type};
 use crate::queries::completion::Connection;
 use crate::source::ItemPath;
 
@@ -25,7 +25,7 @@ impl Connections {
     }
 
     pub(super) fn in_types(&self, scope: &Scope, types: &Types) -> Connection {
-        let own = types.iter().filter(|path| scope.index.types.contains_key(*path));
+        let own = types.iter().filter(|path| path.len() > 1 && scope.index.types.contains_key(*path));
         own.map(|path| self.in_own_type(scope, path)).fold(in_foreign_types(scope, types), Ord::max)
     }
 
@@ -62,6 +62,10 @@ fn types_of_fields(scope: &Scope, path: &ItemPath) -> Vec<Types> {
 }
 
 fn in_foreign_types(scope: &Scope, types: &Types) -> Connection {
+    // Most types are ruled out by their names, without a lookup.
+    if !has_type(types, |name| connection_named(name) != Connection::None) {
+        return Connection::None;
+    }
     foreign_names(scope, types).map(connection_named).max().unwrap_or_default()
 }
 

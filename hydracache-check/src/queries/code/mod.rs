@@ -14,7 +14,7 @@
 //! | `connections.rs`, `transactions.rs` | who has a transaction, and who commits it |
 //! | `tasks.rs`, `closures.rs` | which code runs apart from its function |
 //! | `completion.rs` | whether a function runs its statements |
-//! | `body.rs` | walks a body, and asks the others |
+//! | `body/` | walks a body, and asks the others |
 
 mod bindings;
 mod body;

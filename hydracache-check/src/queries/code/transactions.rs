@@ -8,7 +8,7 @@ use super::connections::{Connections, is_of_db_cache};
 use super::scope::{Scope, Types};
 use crate::queries::completion::{Connection, DbCacheTransaction, Transaction};
 use crate::queries::effects::Names;
-use crate::source::{last_word, macro_contents, name_of};
+use crate::source::{last_word, macro_contents, name_of, strings_in};
 use crate::tokens;
 
 type Arguments = Punctuated<Expr, Token![,]>;
@@ -22,7 +22,7 @@ pub(super) fn read(scope: &Scope, returned: &Types, connections: &Connections) -
         if connection != Connection::None {
             walk.taken.insert(parameter.name.clone());
         }
-        if is_of_db_cache(scope, &parameter.types) {
+        if connection == Connection::Transaction && is_of_db_cache(scope, &parameter.types) {
             walk.found.of_db_cache = Some(DbCacheTransaction::Argument(parameter.name.clone()));
         }
     }
@@ -43,7 +43,8 @@ pub(super) fn begins_transaction(method: &str) -> bool {
     method == "begin"
         || method.starts_with("begin_with")
         || method.starts_with("savepoint")
-        || method.split('_').any(|word| word == "transaction")
+        || method.ends_with("transaction")
+        || method.starts_with("transaction_")
 }
 
 #[derive(Default)]
@@ -74,16 +75,32 @@ impl Walk {
             self.found.commits = true;
             self.lend(receiver.or(arguments.first()).and_then(variable_in), 0);
         }
-        if name.contains("exec") || name.contains("query") || name.contains("sql") {
-            arguments.iter().for_each(|argument| self.add_sql(argument));
+        if name.starts_with("exec")
+            || matches!(
+                name,
+                "batch_execute"
+                    | "query"
+                    | "query_drop"
+                    | "raw_sql"
+                    | "simple_query"
+                    | "sql_query"
+                    | "from_string"
+            )
+        {
+            for argument in arguments {
+                if let Expr::Lit(syn::ExprLit { lit: syn::Lit::Str(sql), .. }) = argument {
+                    self.add_sql(sql);
+                }
+            }
         }
     }
 
     /// `calls` is the number of calls before the arguments.
     fn add_begin(&mut self, name: &str, is_method: bool, arguments: &Arguments, calls: usize) {
         // Diesel has `connection.build_transaction().run(|connection| ..)`.
-        let runs_closure = begins_transaction(name) || (name == "run" && self.found.begins);
-        if let Some(closure) = arguments.iter().find_map(closure_in).filter(|_| runs_closure) {
+        if let Some(closure) = arguments.iter().find_map(closure_in)
+            && (begins_transaction(name) || (name == "run" && self.found.begins))
+        {
             self.found.begins = true;
             self.found.commits = true;
             self.lend(closure.inputs.first().and_then(variable_of), calls);
@@ -123,9 +140,8 @@ impl Walk {
         self.found.lent_to.extend(calls.map(|(name, _)| name.clone()));
     }
 
-    fn add_sql(&mut self, argument: &Expr) {
-        let Expr::Lit(syn::ExprLit { lit: syn::Lit::Str(text), .. }) = argument else { return };
-        let text = text.value().to_lowercase();
+    fn add_sql(&mut self, sql: &syn::LitStr) {
+        let text = sql.value().to_ascii_lowercase();
         let may_have_one = |part: &str| {
             ["begin", "start", "commit", "end"].iter().any(|word| part.trim_start().starts_with(word))
         };
@@ -192,16 +208,18 @@ impl Visit<'_> for Walk {
         }
     }
 
-    fn visit_path_segment(&mut self, segment: &syn::PathSegment) {
-        self.found.installs_hook |= segment.ident == "CommitHook";
+    fn visit_path(&mut self, path: &syn::Path) {
+        self.found.installs_hook |= path.segments.iter().any(|segment| segment.ident == "CommitHook");
     }
 
     fn visit_macro(&mut self, call: &syn::Macro) {
-        let code = macro_contents(call).0;
-        if let (true, Some(syn::Stmt::Expr(sql, _))) = (last_word(&call.path) == "query", code.first()) {
-            self.add_sql(sql);
+        let name = last_word(&call.path);
+        if name == "query" {
+            strings_in(call.tokens.clone()).iter().take(1).for_each(|sql| self.add_sql(sql));
+        } else if name != "format" && !name.starts_with("query") {
+            // The arguments of those macros are only values, and parsing them again takes time.
+            macro_contents(call).0.iter().for_each(|statement| self.visit_stmt(statement));
         }
-        code.iter().for_each(|statement| self.visit_stmt(statement));
     }
 }
 

@@ -1,25 +1,22 @@
 //! Walks one function's body, and collects its effects.
 
-use std::mem;
+mod calls;
+mod tasks;
 
-use syn::spanned::Spanned;
 use syn::visit::{self, Visit};
-use syn::{BinOp, Expr, ExprCall, ExprMethodCall, Pat, Stmt};
+use syn::{BinOp, Expr, Pat, Stmt};
 
 use super::bindings::Runs;
-use super::calls::{Callees, Usage};
-use super::closures::{Closures, Fate};
+use super::calls::Usage;
+use super::closures::Closures;
 use super::completion::{self, Known};
 use super::index::Index;
 use super::scope::{Scope, Types};
 use super::strings::{Strings, is_builder};
-use super::tasks::{is_worker_loop, may_be_worker_loop, sends_statement};
 use super::text::{arguments, without_conversions};
-use super::transactions::begins_transaction;
-use crate::queries::completion::Connection;
-use crate::queries::effects::{Effects, Invalidation, Task};
+use crate::queries::effects::Effects;
 use crate::schema::Schema;
-use crate::source::{FunctionId, FunctionKind, last_word, macro_contents, name_of, words};
+use crate::source::{FunctionId, last_word, macro_contents, words};
 
 /// The macros and methods whose strings are for people, as in `.context("delete from users")`.
 const MESSAGES: [&str; 17] = [
@@ -113,134 +110,6 @@ impl Body<'_> {
     fn append(&mut self, receiver: &Expr, piece: &Expr) {
         self.strings.append(receiver, piece, self.scope.text_of(piece), &mut self.scope);
         self.visit_holes(piece);
-    }
-
-    /// For a call whose arguments are not known.
-    fn add_callees(&mut self, callees: &[FunctionId]) {
-        self.add_call(callees, []);
-    }
-
-    fn add_call<'e>(&mut self, callees: &[FunctionId], arguments: impl IntoIterator<Item = &'e Expr>) {
-        if callees.is_empty() {
-            return;
-        }
-        let values: Vec<_> = arguments.into_iter().map(|argument| self.scope.value_of(argument)).collect();
-        for &callee in callees {
-            self.effects.calls.entry(callee).or_default().push(values.clone());
-        }
-        self.effects.callees.extend(callees);
-        if self.is_untracked {
-            self.effects.untracked.extend(callees);
-        }
-    }
-
-    fn add_handle_call(&mut self, functions: &[FunctionId], method: &str) {
-        if matches!(method, "invalidate" | "clear" | "put" | "expire" | "refresh") {
-            self.effects.invalidations.extend(functions.iter().copied().map(Invalidation::Function));
-        }
-        if matches!(method, "fetch" | "one" | "get_many" | "peek" | "find" | "refresh" | "uncached") {
-            self.add_callees(functions);
-        }
-        if method == "uncached" {
-            self.effects.untracked.extend(functions);
-        }
-    }
-
-    /// A constant, or a function that is used as a value.
-    fn visit_mention(&mut self, path: &syn::Path) {
-        for id in self.scope.functions_at(&words(path), None) {
-            if self.scope.index.function(id).kind == FunctionKind::Function {
-                self.effects.passed.insert(id);
-            } else {
-                self.add_callees(&[id]);
-            }
-        }
-    }
-
-    fn visit_call(&mut self, call: &ExprCall) {
-        let (Expr::Path(callee), None) = (&*call.func, self.scope.variable(&call.func)) else {
-            return visit::visit_expr_call(self, call);
-        };
-        let path = words(&callee.path);
-        let Some((name, parent)) = path.split_last() else { return };
-        self.add_call(&self.scope.functions_at(&path, Some(call.args.len())), &call.args);
-        self.add_handle_call(&self.scope.handles_at(parent), name);
-
-        let is_untracked = self.scope.hides_reads(&path).unwrap_or(self.is_untracked);
-        let outside = mem::replace(&mut self.is_untracked, is_untracked);
-        let before = self.strings.len();
-        call.args.iter().for_each(|argument| self.visit_expr(argument));
-        self.is_untracked = outside;
-        if name == "sql_query" {
-            self.strings.note_sql_query(before);
-        }
-    }
-
-    fn visit_method_call(&mut self, call: &ExprMethodCall, usage: Usage) {
-        self.visit_expr(&call.receiver);
-        let name = name_of(&call.method);
-        self.strings.continue_sql_query(call, &self.scope);
-        self.has_begun |= begins_transaction(&name);
-        let handles = self.scope.handles_of(&call.receiver);
-        match self.scope.callees_of(call, usage) {
-            _ if !handles.is_empty() => self.add_handle_call(&handles, &name),
-            Callees::Known(callees) => {
-                self.add_call(&callees, [&*call.receiver].into_iter().chain(&call.args))
-            }
-            Callees::Ambiguous => drop(self.effects.ambiguous.insert((name.clone(), call.args.len() + 1))),
-            Callees::Foreign => self.effects.invalidations.extend(self.scope.invalidations_of(call)),
-        }
-        for argument in &call.args {
-            match &*name {
-                "push" | "push_str" | "push_unseparated" => self.append(&call.receiver, argument),
-                name if MESSAGES.contains(&name) => self.visit_holes(argument),
-                _ => self.visit_expr(argument),
-            }
-        }
-        let has_closure = matches!(call.args.last(), Some(Expr::Closure(_)));
-        if name == "commit" || (has_closure && begins_transaction(&name)) {
-            self.has_begun = false;
-        }
-    }
-
-    fn visit_used(&mut self, expr: &Expr, usage: Usage) {
-        // A loop inside a transaction changes nothing before the commit.
-        let is_in_transaction =
-            self.has_begun || self.effects.completion.transaction.takes == Connection::Transaction;
-        let fate = self.closures.fate_of(expr, &self.scope);
-        if self.scope.detaches(expr, matches!(usage, Usage::Consumed)) || fate == Fate::Outlives {
-            self.visit_task(expr);
-        } else if !is_in_transaction && is_worker_loop(expr) {
-            self.visit_task(expr);
-            self.effects.completion.has_worker_loop = true;
-        } else if fate == Fate::Unknown || (!is_in_transaction && may_be_worker_loop(expr)) {
-            let task = self.task_of(expr);
-            self.effects.completion.possible_tasks.push(task);
-        } else {
-            self.visit_parts(expr, usage);
-        }
-    }
-
-    fn visit_task(&mut self, expr: &Expr) {
-        let task = self.task_of(expr);
-        self.effects.tasks.push(task);
-    }
-
-    fn task_of(&mut self, expr: &Expr) -> Task {
-        let outside = mem::take(&mut self.effects.callees);
-        let invalidations = self.effects.invalidations.len();
-        let has_worker_loop = self.effects.completion.has_worker_loop;
-        self.visit_parts(expr, Usage::Other);
-        self.effects.completion.has_worker_loop = has_worker_loop;
-        let span = expr.span();
-        let task = Task {
-            lines: span.start().line..=span.end().line,
-            callees: self.effects.callees.clone(),
-            has_invalidation: self.effects.invalidations.len() > invalidations,
-            sends_statement: sends_statement(expr),
-        };
-        self.effects.callees.extend(outside);
-        task
     }
 
     fn visit_parts(&mut self, expr: &Expr, usage: Usage) {
