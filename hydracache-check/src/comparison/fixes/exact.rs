@@ -25,12 +25,24 @@ enum Version {
 
 impl<'a> Choice<'a> {
     pub(super) fn exact(&self) -> Option<Vec<String>> {
+        if let Some(tags) = self.corrected_tags() {
+            return Some(tags);
+        }
         // A list with a limit also depends on rows that it does not contain, so its own tag is the safer one.
         if self.read.links.is_list() {
             self.tags_of_arguments().or_else(|| self.tags_of_row())
         } else {
             self.tags_of_row().or_else(|| self.tags_of_arguments())
         }
+    }
+
+    /// The write's own tags with the right id, if only that was wrong.
+    fn corrected_tags(&self) -> Option<Vec<String>> {
+        let wrong = self.gap.concern.wrong_ids(self.program, self.gap.responsible);
+        if wrong.is_empty() || self.gap.concern.uses.len() > 1 || self.gap.obstacle.is_some() {
+            return None;
+        }
+        wrong.iter().map(|other| Some(Template::of(&other.tag)?.with(&other.bound))).collect()
     }
 
     /// `user:{id}`, if the read contains the row or depends on any row.
@@ -135,10 +147,8 @@ impl<'a> Choice<'a> {
                 && table?.references.iter().any(|to| to.parent == *parent && to.columns == [column]);
             return is_known.then_some(if is_set { &[Version::Old] } else { &[Version::Only] });
         }
-        let covers_old = self.tags_of_write().any(|tag| {
-            self.read.links.is_invalidated_by(tag, Row::Contained)
-                && self.gap.concern.wrong_ids(self.program, self.gap.responsible).is_empty()
-        });
+        let covers_old =
+            self.tags_of_write().any(|tag| self.read.links.is_invalidated_by(tag, Row::Contained));
         Some(match (is_set, covers_old) {
             (false, _) => &[Version::Only],
             (true, true) => &[Version::New],

@@ -7,7 +7,7 @@ use syn::{Expr, FnArg, Item, Member, Pat, ReturnType, Type};
 
 use super::index::Index;
 use super::picks::Picks;
-use crate::queries::bindings::Value;
+use crate::queries::bindings::{Arguments, Value};
 use crate::queries::effects::Invalidation;
 use crate::source::{Function, ItemPath, ModuleId, name_of, words};
 
@@ -31,6 +31,8 @@ pub(super) struct Variable {
     pub(super) value: Option<Value>,
     /// Its text, if it is a prepared statement.
     pub(super) prepared: Option<String>,
+    /// Its text and its parameters so far, if it is a query of sqlx.
+    pub(super) query: Option<(String, Arguments)>,
 }
 
 impl Variable {

@@ -66,7 +66,8 @@ fn a_value_that_may_be_another_has_no_binding() {
         "let sql = SQL; query(sql).bind(a); other(sql)",
         r#"query(&format!("{SQL} {rest}")).bind(a)"#,
         "QueryBuilder::new(SQL).build().bind(a)",
-        "let q = query(SQL); q.bind(a)",
+        "let mut q = query(SQL); q = q.bind(b); q.bind(a)",
+        "let q = query(SQL); if c { q.bind(a) } else { other(q) }",
     ];
     assert_cases(&bodies.map(|body| (body, "")), in_body);
 }
@@ -105,6 +106,9 @@ fn each_driver_passes_its_parameters() {
         ("let sql = SQL; query_scalar(AssertSqlSafe(sql)).bind(b)", "b"),
         (r#"query!("delete from likes where fan = $2", a, b as _).execute(db)"#, "b"),
         (r#"query_as!(Row, "delete from likes where fan = $1", a).fetch_all(db)"#, "a"),
+        ("let q = query(SQL); if c { q.bind(a) } else { q.bind(b) }", "a+b"),
+        ("let q = query(SQL).bind(a); let r = q.bind(b); r.execute(db)", "a"),
+        (r#"let q = query("delete from likes where fan = $2").bind(a); q.bind(b)"#, "b"),
         ("client.execute(SQL, &[&a]).await", "a"),
         ("let s = client.prepare(SQL).await?; client.query(&s, &[&b]).await", "b"),
         ("conn.execute(SQL, params![a])", "a"),

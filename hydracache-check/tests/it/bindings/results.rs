@@ -31,6 +31,8 @@ fn the_result_may_come_from_the_database_or_from_the_function() {
         "if bad { return Err(e); } let (id,): (i64,) = query_as(KEY).fetch_one(db).await?; Ok(id)",
         r#"Ok(query!("insert into topics (title) values ('') returning id").fetch_one(db).await?.id)"#,
         "let id = next(); query(GIVEN).bind(id).execute(db).await?; Ok(id)",
+        "let id = next(); let insert = query(GIVEN); insert.bind(id).execute(db).await?; Ok(id)",
+        "let insert = query_scalar(KEY); insert.fetch_one(db).await",
         "let id = next(); conn.execute(GIVEN, [id])?; Ok(id)",
         "let mut tx = db.begin().await?; let id = query_scalar(KEY).fetch_one(&mut *tx).await?;
             log(&mut tx).await?; tx.commit().await?; Ok(id)",
@@ -59,6 +61,7 @@ fn the_result_must_be_the_key_of_the_only_new_row() {
     let bodies = [
         "if known { return Ok(0); } query_scalar(KEY).fetch_one(db).await",
         "add().await",
+        "let insert = query_scalar(KEY); if c { other(insert); return Err(e); } insert.fetch_one(db).await",
         "query(KEY).execute(db).await?; query_scalar(KEY).fetch_one(db).await",
         "let id = query_scalar(KEY).fetch_one(db).await?; let id = id + 1; Ok(id)",
         "let mut id = query_scalar(KEY).fetch_one(db).await?; id += 1; Ok(id)",

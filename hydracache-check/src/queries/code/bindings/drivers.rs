@@ -2,13 +2,15 @@
 
 use std::borrow::Cow;
 
-use syn::{Expr, ExprMethodCall};
+use proc_macro2::TokenStream;
+use syn::parse::ParseStream;
+use syn::{Expr, ExprMethodCall, Token};
 
 use super::{without_errors, wrapped_in};
 use crate::queries::code::calls::{Callees, Usage};
 use crate::queries::code::scope::Scope;
 use crate::queries::code::text::{arguments, without_conversions};
-use crate::source::{last_word, words};
+use crate::source::{last_word, name_of, words};
 use crate::tokens::HOLE;
 
 /// The functions of sqlx that `bind` continues.
@@ -43,14 +45,19 @@ pub(super) fn start_of(expr: &Expr) -> &Expr {
 
 /// The name of the function or macro of sqlx, if the expression calls one.
 pub(super) fn sqlx_name(start: &Expr) -> Option<String> {
-    let name = match start {
+    let (path, suffixes) = match start {
         Expr::Call(call) => match &*call.func {
-            Expr::Path(callee) => last_word(&callee.path),
+            Expr::Path(callee) => (&callee.path, &[][..]),
             _ => return None,
         },
-        Expr::Macro(call) => last_word(&call.mac.path).replace("_file", "").replace("_unchecked", ""),
+        Expr::Macro(call) => (&call.mac.path, &["_file", "_unchecked"][..]),
         _ => return None,
     };
+    let name = last_word(path);
+    if !name.starts_with("query") {
+        return None;
+    }
+    let name = suffixes.iter().fold(name, |name, suffix| name.replace(suffix, ""));
     QUERIES.contains(&&*name).then_some(name)
 }
 
@@ -66,7 +73,8 @@ pub(super) fn parameters_of(query: &Expr) -> Vec<Cow<'_, Expr>> {
         // The list comes after the string, unless the receiver is a prepared statement.
         Expr::MethodCall(call) => call.args.iter().take(2).find_map(elements_of).unwrap_or_default(),
         Expr::Macro(call) => {
-            let parameters = arguments_from_string(&call.mac).skip(1).map(|parameter| match parameter {
+            let parameters = arguments(&call.mac).into_iter().skip(position_of_string(&call.mac) + 1);
+            let parameters = parameters.map(|parameter| match parameter {
                 // Here, `as _` only turns off the check of the type.
                 Expr::Cast(cast) if matches!(*cast.ty, syn::Type::Infer(_)) => *cast.expr,
                 other => other,
@@ -77,9 +85,23 @@ pub(super) fn parameters_of(query: &Expr) -> Vec<Cow<'_, Expr>> {
     }
 }
 
-/// The arguments of a macro, without the type that `query_as!` begins with.
-fn arguments_from_string(call: &syn::Macro) -> impl Iterator<Item = Expr> {
-    arguments(call).into_iter().skip(usize::from(last_word(&call.path).contains("_as")))
+/// `query_as!` begins with a type.
+fn position_of_string(call: &syn::Macro) -> usize {
+    usize::from(last_word(&call.path).contains("_as"))
+}
+
+/// The macro's string, without parsing the parameters after it.
+fn string_in(call: &syn::Macro) -> Option<Expr> {
+    let parser = |input: ParseStream| {
+        for _ in 0..position_of_string(call) {
+            input.parse::<Expr>()?;
+            input.parse::<Token![,]>()?;
+        }
+        let string = input.parse()?;
+        input.parse::<TokenStream>()?;
+        Ok(string)
+    };
+    call.parse_body_with(parser).ok()
 }
 
 impl Scope<'_> {
@@ -97,17 +119,17 @@ impl Scope<'_> {
                 self.text_of(wrapped_in(&call.args[0], "AssertSqlSafe").unwrap_or(&call.args[0]))
             }
             Expr::Macro(call) if self.index.macros(&last_word(&call.mac.path)).is_empty() => {
-                self.text_of(&arguments_from_string(&call.mac).next()?)
+                self.text_of(&string_in(&call.mac)?)
             }
             _ => None,
         }
     }
 
     fn text_before_list(&self, call: &ExprMethodCall, usage: Usage) -> Option<String> {
-        if !LIST_METHODS.iter().any(|name| call.method == name) {
+        let first = call.args.first()?;
+        if !LIST_METHODS.contains(&&*name_of(&call.method)) {
             return None;
         }
-        let first = call.args.first()?;
         let (text, list) = match self.prepared_in(&call.receiver) {
             Some(text) => (text, first),
             None => {

@@ -3,6 +3,7 @@
 //! A function that ends without a result does not invalidate `{result}`, although its row may exist. That
 //! happens after an error, a panic, or a cancellation at an `.await`.
 
+use proc_macro2::{TokenStream, TokenTree};
 use syn::visit::{self, Visit};
 use syn::{Expr, ExprMethodCall, Ident, Pat, Stmt};
 
@@ -111,7 +112,20 @@ impl Visit<'_> for Findings<'_> {
     }
 
     fn visit_macro(&mut self, call: &syn::Macro) {
-        self.may_fail |= !HARMLESS_MACROS.contains(&&*last_word(&call.path));
-        macro_contents(call).0.iter().for_each(|statement| self.visit_stmt(statement));
+        let is_harmless = HARMLESS_MACROS.contains(&&*last_word(&call.path));
+        self.may_fail |= !is_harmless;
+        // Parsing is slow, and the contents of most other macros cannot add a finding.
+        if is_harmless || mentions(call.tokens.clone(), self.variable) {
+            macro_contents(call).0.iter().for_each(|statement| self.visit_stmt(statement));
+        }
     }
+}
+
+/// Whether the tokens have a `return`, or the variable.
+fn mentions(tokens: TokenStream, variable: Option<&Ident>) -> bool {
+    tokens.into_iter().any(|token| match token {
+        TokenTree::Ident(word) => word == "return" || Some(&word) == variable,
+        TokenTree::Group(group) => mentions(group.stream(), variable),
+        _ => false,
+    })
 }

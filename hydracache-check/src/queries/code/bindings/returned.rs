@@ -17,8 +17,11 @@ use crate::source::{last_word, name_of};
 /// Where in a query the result comes from.
 pub(super) enum Source {
     Outcome(Returned),
-    /// The parameter at this index is this part of the result.
-    Parameter(usize, Value),
+    /// A parameter is this part of the result. A query in a variable may have others before it.
+    Parameter {
+        from_end: usize,
+        value: Value,
+    },
 }
 
 /// Each source, with the start of its query.
@@ -138,10 +141,10 @@ impl<'a> Trace<'a, '_> {
                 continue;
             }
             // sqlx has its parameters before `execute`, and the other drivers get them with it.
-            let query = if sqlx_name(start_of(&call.receiver)).is_some() { &call.receiver } else { run };
-            for (position, parameter) in parameters_of(query).iter().enumerate() {
+            let query = if self.sqlx_call(&call.receiver, at).is_some() { &call.receiver } else { run };
+            for (from_end, parameter) in parameters_of(query).iter().rev().enumerate() {
                 if matches!(without_copies(parameter), Expr::Path(path) if path.path.is_ident(name)) {
-                    self.found.push((start_of(query), Source::Parameter(position, value.clone())));
+                    self.found.push((start_of(query), Source::Parameter { from_end, value: value.clone() }));
                 }
             }
         }
@@ -149,8 +152,8 @@ impl<'a> Trace<'a, '_> {
 
     fn add_outcome(&mut self, call: &'a ExprMethodCall, at: usize, part: &Part, value: Value) {
         let start = start_of(&call.receiver);
-        let is_macro = matches!(start, Expr::Macro(_));
-        let Some(name) = sqlx_name(start) else { return };
+        let Some((origin, name)) = self.sqlx_call(start, at) else { return };
+        let is_macro = matches!(origin, Expr::Macro(_));
         let returned = match (part, &*name) {
             (Part::RowId, _) => Returned::RowId(value),
             (Part::InsertId, _) => Returned::InsertId(value),
@@ -163,6 +166,19 @@ impl<'a> Trace<'a, '_> {
         if is_last(self.statements, at, call) {
             self.found.push((start, Source::Outcome(returned)));
         }
+    }
+
+    /// The call of sqlx that a chain of `bind`s begins with, and its name. It may be in a variable.
+    fn sqlx_call(&self, chain: &'a Expr, at: usize) -> Option<(&'a Expr, String)> {
+        let Expr::Path(variable) = start_of(chain) else {
+            return Some((start_of(chain), sqlx_name(start_of(chain))?));
+        };
+        let Stmt::Local(local) = &self.statements[self.declaration_of(variable.path.get_ident()?, at)?]
+        else {
+            return None;
+        };
+        let value = &*local.init.as_ref()?.expr;
+        Some((value, sqlx_name(value)?))
     }
 
     /// The fields of a struct that get the columns with their names.

@@ -10,15 +10,18 @@ use syn::{Expr, Pat};
 
 use super::drivers::{parameters_of, start_of};
 use super::returned::{self, Source};
+use super::values::is_written_out;
 use crate::queries::bindings::{Arguments, Binding};
 use crate::queries::code::calls::Usage;
-use crate::queries::code::scope::Scope;
+use crate::queries::code::scope::{Scope, Variable};
 use crate::queries::sql::{Bound, Returned, Text};
 use crate::source::FunctionId;
 
 pub(in crate::queries::code) struct Runs {
     function: FunctionId,
     by_text: HashMap<String, Mentions>,
+    /// How many runs it has noted.
+    noted: usize,
     /// The start of the chain of `bind`s that the walk is descending.
     open_chain: Option<*const Expr>,
 }
@@ -33,48 +36,104 @@ struct Mentions {
 }
 
 struct Run {
+    number: usize,
     /// The address of the expression that takes the string.
     start: *const Expr,
     parameters: Arguments,
     returned: Option<Returned>,
 }
 
+/// What is known at the start of a `let`, before its variables hide others.
+pub(in crate::queries::code) struct Let {
+    first_variable: usize,
+    first_run: usize,
+    prepared: Option<String>,
+}
+
 impl Runs {
     pub(in crate::queries::code) fn of(function: FunctionId) -> Self {
-        Self { function, by_text: HashMap::new(), open_chain: None }
+        Self { function, by_text: HashMap::new(), noted: 0, open_chain: None }
     }
 
     /// Notes an expression before its parts.
     pub(in crate::queries::code) fn add(&mut self, expr: &Expr, usage: Usage, scope: &Scope) {
-        if let Some(variable) = scope.variable(expr) {
-            if let Some(text) = variable.text.as_ref().or(variable.prepared.as_ref()) {
-                self.by_text.entry(text.clone()).or_default().count += 1;
-            }
+        if !matches!(expr, Expr::Path(_) | Expr::Call(_) | Expr::MethodCall(_) | Expr::Macro(_)) {
             return;
         }
-        let start = ptr::from_ref(start_of(expr));
-        if self.open_chain != Some(start) {
-            let Some(text) = scope.text_of_query(start_of(expr), usage) else { return };
-            let parameters = parameters_of(expr).iter().map(|parameter| scope.value_of(parameter)).collect();
-            self.by_text.entry(text).or_default().runs.push(Run { start, parameters, returned: None });
+        let start = start_of(expr);
+        if self.open_chain != Some(ptr::from_ref(start)) {
+            self.add_chain(expr, start, usage, scope);
         }
-        self.open_chain = (!ptr::eq(start, expr)).then_some(start);
+        self.open_chain = (!ptr::eq(start, expr)).then_some(ptr::from_ref(start));
     }
 
-    /// Notes a `let` whose variables were declared from the index `first` on.
+    /// `expr` is `start` with all its `bind`s.
+    fn add_chain(&mut self, expr: &Expr, start: &Expr, usage: Usage, scope: &Scope) {
+        let query = match start {
+            Expr::Path(_) => self.mention(start, scope),
+            _ => scope.text_of_query(start, usage).map(|text| (text, Arguments::new())),
+        };
+        let Some((text, mut parameters)) = query else { return };
+        parameters.extend(parameters_of(expr).iter().map(|parameter| scope.value_of(parameter)));
+        self.by_text.entry(text).or_default().runs.push(Run {
+            number: self.noted,
+            start,
+            parameters,
+            returned: None,
+        });
+        self.noted += 1;
+    }
+
+    /// Counts the use of a variable with a string. Returns its query, if it has one.
+    fn mention(&mut self, path: &Expr, scope: &Scope) -> Option<(String, Arguments)> {
+        // Most functions have no such variable, and that is cheaper to see than a name.
+        scope.variables.iter().find_map(text_in)?;
+        let variable = scope.variable(path)?;
+        self.by_text.entry(text_in(variable)?.clone()).or_default().count += 1;
+        variable.query.clone()
+    }
+
+    pub(in crate::queries::code) fn begin_let(&self, value: &Expr, scope: &Scope) -> Let {
+        Let {
+            first_variable: scope.variables.len(),
+            first_run: self.noted,
+            prepared: scope.prepared_in(value),
+        }
+    }
+
+    /// Notes a `let` whose variables are declared.
     pub(in crate::queries::code) fn add_let(
         &mut self,
         pattern: &Pat,
-        prepared: Option<String>,
+        value: &Expr,
+        begun: Let,
         scope: &mut Scope,
-        first: usize,
     ) {
         let untyped = if let Pat::Type(typed) = pattern { &typed.pat } else { pattern };
-        let (Pat::Ident(_), [variable]) = (untyped, &mut scope.variables[first..]) else { return };
-        variable.prepared = prepared;
-        if let Some(text) = variable.text.as_ref().or(variable.prepared.as_ref()) {
+        let (Pat::Ident(declared), [variable]) = (untyped, &mut scope.variables[begun.first_variable..])
+        else {
+            return;
+        };
+        variable.prepared = begun.prepared;
+        if declared.mutability.is_none() && is_written_out(&declared.ident) {
+            variable.query = self.take_query(start_of(value), begun.first_run);
+        }
+        if let Some(text) = text_in(variable) {
             self.by_text.entry(text.clone()).or_default().stored += 1;
         }
+    }
+
+    /// A query of sqlx in a variable runs where the variable is used, and may get more parameters there.
+    fn take_query(&mut self, start: &Expr, first_run: usize) -> Option<(String, Arguments)> {
+        // The other drivers have already run it.
+        if matches!(start, Expr::MethodCall(_)) {
+            return None;
+        }
+        self.by_text.iter_mut().find_map(|(text, mentions)| {
+            // An earlier run in a macro may have had the same address.
+            let run = mentions.runs.pop_if(|run| run.number >= first_run && ptr::eq(run.start, start))?;
+            Some((text.clone(), run.parameters))
+        })
     }
 
     /// Gives each string what the function binds to it.
@@ -108,14 +167,19 @@ impl Runs {
             let Some(run) = single_runs.find(|run| ptr::eq(run.start, start)) else { continue };
             match source {
                 Source::Outcome(returned) => run.returned = Some(returned),
-                Source::Parameter(at, value) => {
-                    if let Some(parameter @ None) = run.parameters.get_mut(at) {
+                Source::Parameter { from_end, value } => {
+                    if let Some(parameter @ None) = run.parameters.iter_mut().nth_back(from_end) {
                         *parameter = Some(value);
                     }
                 }
             }
         }
     }
+}
+
+fn text_in(variable: &Variable) -> Option<&String> {
+    let of_query = variable.query.as_ref().map(|(text, _)| text);
+    variable.text.as_ref().or(variable.prepared.as_ref()).or(of_query)
 }
 
 fn bound_by(function: FunctionId, runs: &[Run]) -> Bound {

@@ -131,10 +131,12 @@ impl Scope<'_> {
     }
 }
 
-/// Whether the name does not come from a macro's definition, whose tokens have the span of the call. A macro's
+/// Whether the name does not come from a macro's definition, whose tokens have the span of the call's `!`. A macro's
 /// own variable may have the name of an argument, without hiding it.
 pub(super) fn is_written_out(name: &Ident) -> bool {
-    name.span().source_text().is_some_and(|text| *name == text)
+    let span = name.span();
+    // The width is cheaper to get than the text.
+    span.end().column > span.start().column + 1 || span.source_text().as_deref() != Some("!")
 }
 
 fn is_immutable(receiver: &Receiver) -> bool {

@@ -160,10 +160,10 @@ impl Body<'_> {
     fn visit_let(&mut self, pattern: &Pat, value: &Expr) {
         let first = self.scope.variables.len();
         let held = self.scope.held_by(pattern, value);
-        let prepared = self.scope.prepared_in(value);
+        let begun = self.runs.begin_let(value, &self.scope);
         self.visit_binding(pattern, value);
         self.scope.hold(held, first);
-        self.runs.add_let(pattern, prepared, &mut self.scope, first);
+        self.runs.add_let(pattern, value, begun, &mut self.scope);
     }
 
     fn visit_arm_of(&mut self, matched: &Expr, arm: &syn::Arm) {
