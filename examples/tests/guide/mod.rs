@@ -7,6 +7,7 @@ mod advice;
 mod check;
 mod command;
 mod computations;
+mod fix_mode;
 #[cfg(feature = "redis")]
 mod renamed_tag;
 #[cfg(feature = "redis")]

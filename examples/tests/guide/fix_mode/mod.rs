@@ -1,0 +1,142 @@
+//! The page on the fix mode. `src` has the page's program after each step.
+
+use std::path::Path;
+use std::process::Command;
+use std::time::SystemTime;
+use std::{env, fs, panic};
+
+use super::blocks;
+
+const PAGE: &str = include_str!("../../../../docs/guide/fix_mode.md");
+const SCHEMA: &str = include_str!("migrations/1_posts.sql");
+const MARKED: &str = include_str!("src/marked.rs");
+const FIXED: &str = include_str!("src/fixed.rs");
+const DERIVED: &str = include_str!("src/derived.rs");
+
+/// Set in a child process: the column that its check allows, or nothing.
+const ALLOWED: &str = "HYDRACACHE_GUIDE_ALLOWED_COLUMN";
+
+/// The test of a step's hits, with the number of topics that a rename reloads.
+macro_rules! a_rename_reloads {
+    ($topics:literal) => {
+        #[hydracache::test(audit = false)]
+        async fn only_the_counter_lags() -> sqlx::Result<()> {
+            let db = SqlitePool::connect("sqlite::memory:").await?;
+            sqlx::raw_sql(super::SCHEMA).execute(&db).await?;
+            let id = add_post(&db, 7, "Hello").await?;
+            add_post(&db, 8, "Other").await?;
+            let read_topics =
+                async || Ok::<_, sqlx::Error>((posts_of(&db, 7).await?, posts_of(&db, 8).await?));
+
+            read_topics().await?;
+            rename_post(&db, id, "Welcome").await?;
+            read_topics().await?;
+            count_view(&db, id).await?;
+            assert_eq!(read_topics().await?.0, [Post { id, title: "Welcome".to_owned(), views: 0 }]);
+            assert_eq!(posts_of::stats().loads, 2 + $topics);
+            Ok(())
+        }
+    };
+}
+
+#[expect(dead_code, reason = "the check needs only its attributes")]
+mod marked {
+    include!("src/marked.rs");
+}
+
+mod fixed {
+    include!("src/fixed.rs");
+    include!("src/audit.rs");
+    a_rename_reloads!(2);
+}
+
+mod derived {
+    include!("src/derived.rs");
+    include!("src/audit.rs");
+    a_rename_reloads!(1);
+}
+
+#[test]
+fn the_blocks_of_the_page_make_up_the_programs() {
+    let [program, check, audit] = blocks(PAGE, "rust,ignore").try_into().unwrap();
+    assert_eq!([program, audit], [MARKED, include_str!("src/audit.rs")]);
+    assert!(check.contains("hydracache_check::queries().run();"));
+    assert_eq!(blocks(PAGE, "sql"), [SCHEMA]);
+
+    let [written, by_hand] = blocks(PAGE, "diff").try_into().unwrap();
+    assert_eq!(patched(MARKED, written), FIXED);
+    assert_eq!(patched(FIXED, by_hand), DERIVED);
+    for hunk in blocks(include_str!("../../../../README.md"), "diff")[0].split("\n\n") {
+        assert!(written.contains(hunk), "{hunk}");
+    }
+}
+
+#[test]
+fn the_fix_mode_answers_as_the_page_shows() {
+    if let Ok(column) = env::var(ALLOWED) {
+        return check_in_child(&column);
+    }
+    let (changed, report) = fix("marked", MARKED, "");
+    assert_eq!(changed, FIXED);
+    assert!(report.contains("review the diff, and run the test again"), "{report}");
+
+    let (unchanged, report) = fix("fixed", FIXED, "");
+    assert_eq!(unchanged, FIXED);
+    assert!(report.starts_with(blocks(PAGE, "text")[0]), "{report}");
+
+    for (step, program) in [("fixed", FIXED), ("derived", DERIVED)] {
+        assert_eq!(fix(step, program, "posts.views"), (program.to_owned(), String::new()));
+    }
+}
+
+/// Runs the fix mode on a copy of a linked program. Returns the new program, and the report of a failure.
+fn fix(step: &str, program: &str, allowed: &str) -> (String, String) {
+    let package = tempfile::tempdir().unwrap();
+    let folder = package.path().join(folder());
+    let name = format!("src/{step}.rs");
+    for (path, text) in [(folder.join(&name), program), (folder.join("migrations/1_posts.sql"), SCHEMA)] {
+        fs::create_dir_all(path.parent().unwrap()).unwrap();
+        fs::write(&path, text).unwrap();
+        // The fix mode refuses a file that is newer than the test.
+        fs::File::options().write(true).open(path).unwrap().set_modified(SystemTime::UNIX_EPOCH).unwrap();
+    }
+    let mut child = Command::new(env::current_exe().unwrap());
+    child.args(["--exact", "guide::fix_mode::the_fix_mode_answers_as_the_page_shows"]).current_dir(&package);
+    child.env(ALLOWED, allowed).env("HYDRACACHE_CHECK", "fix").env("CARGO_MANIFEST_DIR", package.path());
+    let output = child.output().unwrap();
+    assert!(output.status.success(), "{output:?}");
+    let report = fs::read_to_string(package.path().join("report")).unwrap();
+    (fs::read_to_string(folder.join(&name)).unwrap(), report.replace(&name, "src/main.rs"))
+}
+
+fn check_in_child(allowed: &str) {
+    let mut check = hydracache_check::queries().directory(folder());
+    if !allowed.is_empty() {
+        check = check.allow_column(allowed, "may lag");
+    }
+    let report = match panic::catch_unwind(|| check.run()) {
+        Ok(()) => String::new(),
+        Err(report) => *report.downcast().unwrap(),
+    };
+    fs::write("report", report).unwrap();
+}
+
+/// The check finds a linked attribute by the path that the compiler has seen, so a copy keeps that path.
+fn folder() -> &'static Path {
+    Path::new(file!()).parent().unwrap()
+}
+
+/// Applies a diff whose hunks are separated by empty lines.
+fn patched(program: &str, diff: &str) -> String {
+    let mut program = program.to_owned();
+    for hunk in diff.split("\n\n") {
+        let without = |sign| {
+            let lines = hunk.lines().filter(|line| !line.starts_with(sign));
+            lines.map(|line| &line[1..]).collect::<Vec<_>>().join("\n")
+        };
+        let (old, new) = (without('+'), without('-'));
+        assert_eq!(program.matches(&old).count(), 1, "{hunk}");
+        program = program.replace(&old, &new);
+    }
+    program
+}
