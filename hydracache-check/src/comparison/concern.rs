@@ -94,7 +94,8 @@ impl<'a> Concern<'a> {
         let is_own = carrier == self.read || carrier == owner;
         let is_by_hand = program.schema_tags.parse(tag).is_none();
         let Some(claim) = self.claim(program, function, write, used, tag) else {
-            // The read may call the other function in only one branch. So the fix mode gives each its own tags.
+            // The read may call the other function in only one branch. So the fix mode gives each its own
+            // tags.
             return is_own || is_by_hand || program.reads[&owner].has_tags_by_hand;
         };
         if !is_by_hand {

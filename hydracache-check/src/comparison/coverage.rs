@@ -3,8 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::program::{Lending, Moment, Program, reachable};
-use crate::queries::completion::Execution;
-use crate::queries::effects::Task;
+use crate::queries::completion::{Execution, Task};
 use crate::source::FunctionId;
 
 /// The chains of calls from an entry point to a statement in which no function is covered.

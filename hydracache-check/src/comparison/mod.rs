@@ -31,7 +31,8 @@ pub(crate) use self::placement::Obstacle;
 pub(crate) use self::plan::{Additions, Finding, findings};
 use crate::exceptions::{Allowed, Exceptions};
 use crate::program::{Invalidations, Moment, Program};
-use crate::queries::effects::{Change, Kind, Statement, Task};
+use crate::queries::completion::Task;
+use crate::queries::effects::{Change, Kind, Statement};
 use crate::source::FunctionId;
 
 /// A change that leaves a read stale.

@@ -106,7 +106,8 @@ impl Additions {
             added.tags.extend(link.of_write.into_iter().filter(|tag| !has(tag)));
             added.add_to_read(program, gap.owner(program), link.of_read);
         }
-        for read in Vec::from_iter(added.of_reads.keys().copied()) {
+        let tagged: Vec<_> = added.of_reads.keys().copied().collect();
+        for read in tagged {
             if let Some(wildcard) = written::wildcard_for(program, &program.reads[&read]) {
                 added.add_to_read(program, read, wildcard);
             }

@@ -68,12 +68,11 @@ impl Claim<'_, '_> {
                     columns
                         .push(selections.iter().find(|selection| own.refers_to(&selection.argument))?.column);
                 }
-                Some(_) => {}
                 // A wildcard, a fixed id, or several placeholders.
                 None if tag.contains(':') && self.tag.before.split(':').next() == tag.split(':').next() => {
                     return None;
                 }
-                None => {}
+                Some(_) | None => {}
             }
         }
         let entity = self.tag.before.trim_end_matches(':');
@@ -145,10 +144,14 @@ impl Visit<'_> for Comparisons {
         let code = macro_contents(call).0;
         if last_word(&call.path).ends_with("_eq") {
             let mut words = Words::default();
-            code.iter().for_each(|statement| words.visit_stmt(statement));
+            for statement in &code {
+                words.visit_stmt(statement);
+            }
             self.0.push(words.0);
         }
-        code.iter().for_each(|statement| self.visit_stmt(statement));
+        for statement in &code {
+            self.visit_stmt(statement);
+        }
     }
 }
 

@@ -88,7 +88,8 @@ pub(super) fn ensure_built_from_source(program: &Program) -> Result<(), String> 
     let Some(built) = env::current_exe().ok().and_then(|test| modified(&test)) else { return Ok(()) };
     let writes = program.attributes.writes.iter().filter(|(_, write)| !write.attributes.is_empty());
     let linked = program.reads.keys().chain(writes.map(|(id, _)| id));
-    for id in BTreeSet::from_iter(linked.map(|&id| program.source.functions[id].file)) {
+    let files: BTreeSet<_> = linked.map(|&id| program.source.functions[id].file).collect();
+    for id in files {
         let file = &program.source.files[id];
         // A time in the future comes from another machine's clock, and no build would catch up with it.
         if modified(&file.path).is_some_and(|time| built < time && time <= SystemTime::now()) {

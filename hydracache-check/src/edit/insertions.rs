@@ -2,11 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use proc_macro2::{Delimiter, LineColumn, Span, TokenStream, TokenTree};
+use proc_macro2::{LineColumn, Span, TokenStream};
 use syn::spanned::Spanned;
 use syn::{Attribute, Meta};
 
-use super::Places;
+use super::options::{is_at_commit, is_comma, is_named, is_unconditional, list_in, options, text_of};
+use super::places::Places;
 use crate::program::Program;
 use crate::queries::completion::DbCacheTransaction;
 use crate::source::{FunctionId, last_word};
@@ -64,14 +65,14 @@ pub(super) fn for_read(program: &Program, read: FunctionId, tags: &BTreeSet<Stri
     into_attribute(program.source.attribute(&program.source.functions[read], "cached")?, tags)
 }
 
-pub(super) fn accepts_tags(program: &Program, read: FunctionId) -> bool {
-    let attribute = program.source.attribute(&program.source.functions[read], "cached");
-    attribute.is_some_and(|attribute| end_of_tags(attribute).is_some())
-}
-
 /// What stands between the parentheses of a new attribute with these targets.
-pub(crate) fn options_of_new_attribute(program: &Program, write: FunctionId, targets: Vec<String>) -> String {
-    Vec::from_iter(targets.into_iter().chain(at_option(program, write))).join(", ")
+pub(crate) fn options_of_new_attribute(
+    program: &Program,
+    write: FunctionId,
+    mut targets: Vec<String>,
+) -> String {
+    targets.extend(at_option(program, write));
+    targets.join(", ")
 }
 
 /// `at = commit(tx)`, if the function has such an attribute or takes a `DbCache` transaction.
@@ -84,11 +85,6 @@ fn at_option(program: &Program, write: FunctionId) -> Option<String> {
         (None, Some(DbCacheTransaction::Argument(variable))) => Some(format!("at = commit({variable})")),
         (None, _) => None,
     }
-}
-
-/// Whether it is not inside a `cfg_attr`, whose attributes share its brackets.
-pub(super) fn is_unconditional(attribute: &Attribute) -> bool {
-    attribute.bracket_token.span.open().end() == attribute.meta.span().start()
 }
 
 /// Another option, such as `when` or `cache`, could keep a new tag from being invalidated.
@@ -129,36 +125,6 @@ fn end_of_list(open: Span, elements: TokenStream) -> (LineColumn, ListEnd) {
         Some(last) if is_comma(&last) => (last.span().end(), ListEnd::Comma),
         Some(last) => (last.span().end(), ListEnd::Element),
     }
-}
-
-fn options(attribute: &Attribute) -> Vec<Vec<TokenTree>> {
-    let Meta::List(all) = &attribute.meta else { return Vec::new() };
-    let tokens: Vec<_> = all.tokens.clone().into_iter().collect();
-    tokens.split(is_comma).filter(|option| !option.is_empty()).map(<[_]>::to_vec).collect()
-}
-
-fn is_comma(token: &TokenTree) -> bool {
-    matches!(token, TokenTree::Punct(sign) if sign.as_char() == ',')
-}
-
-fn is_named(option: &[TokenTree], name: &str) -> bool {
-    matches!(option, [TokenTree::Ident(own), TokenTree::Punct(sign), ..] if own == name && sign.as_char() == '=')
-}
-
-fn is_at_commit(option: &[TokenTree]) -> bool {
-    is_named(option, "at") && matches!(option.get(2), Some(TokenTree::Ident(word)) if word == "commit")
-}
-
-fn list_in(option: &[TokenTree]) -> Option<&proc_macro2::Group> {
-    match option {
-        [_, _, TokenTree::Group(list)] if list.delimiter() == Delimiter::Bracket => Some(list),
-        _ => None,
-    }
-}
-
-fn text_of(option: &[TokenTree]) -> String {
-    let whole = option.first().zip(option.last()).and_then(|(first, last)| first.span().join(last.span()));
-    whole.and_then(|span| span.source_text()).unwrap_or_default()
 }
 
 impl Insertion {

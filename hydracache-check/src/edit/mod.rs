@@ -3,11 +3,13 @@
 //! | file | job |
 //! |---|---|
 //! | `places.rs` | where a function begins in its file, and how its crate refers to `hydracache` |
+//! | `options.rs` | the options that an attribute already has |
 //! | `insertions.rs` | the text to insert for an attribute or a tag |
 //! | `files.rs` | changes the files, unless something else has |
 
 mod files;
 mod insertions;
+mod options;
 mod places;
 
 use std::collections::{BTreeMap, BTreeSet};

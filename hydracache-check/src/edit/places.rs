@@ -10,7 +10,7 @@ use syn::spanned::Spanned;
 use syn::visit::{self, Visit};
 use syn::{Signature, Visibility};
 
-use super::insertions;
+use super::options::{accepts_tags, is_unconditional};
 use crate::program::Program;
 use crate::source::{FileId, FunctionId, read_text};
 
@@ -64,7 +64,7 @@ impl<'a> Places<'a> {
             Some(Unwritable::FromMacro)
         } else if variants.any(|id| id != read && source.has_attribute(&source.functions[id], "cached")) {
             Some(Unwritable::HasVariant)
-        } else if !insertions::accepts_tags(self.program, read) {
+        } else if !source.attribute(&source.functions[read], "cached").is_some_and(accepts_tags) {
             Some(Unwritable::NoList)
         } else {
             None
@@ -89,8 +89,7 @@ impl<'a> Places<'a> {
         let linked = self.program.attributes.writes.keys().map(|&id| &functions[id]);
         let mut attributes =
             linked.filter(|other| other.module == module).flat_map(|other| &other.attributes);
-        if attributes.any(|other| other.path().is_ident("invalidates") && insertions::is_unconditional(other))
-        {
+        if attributes.any(|other| other.path().is_ident("invalidates") && is_unconditional(other)) {
             return "invalidates".to_owned();
         }
         format!("{}::invalidates", self.library_of(write).as_deref().unwrap_or(LIBRARY))

@@ -81,10 +81,10 @@ impl<'a> Commits<'a> {
         }
         let lent = |caller: FunctionId| callees[caller].iter().copied();
         self.certainly_inside = reachable(certain, |caller| {
-            Vec::from_iter(lent(caller).filter(|&callee| self.lending(caller, callee).is_some()))
+            lent(caller).filter(|&callee| self.lending(caller, callee).is_some()).collect::<Vec<_>>()
         });
         self.possibly_inside = reachable(possible, |caller| {
-            Vec::from_iter(lent(caller).filter(|&callee| self.may_lend(caller, true, callee)))
+            lent(caller).filter(|&callee| self.may_lend(caller, true, callee)).collect::<Vec<_>>()
         });
     }
 

@@ -32,8 +32,8 @@ pub(crate) use self::reads::Read;
 use self::tags::SchemaTags;
 pub(crate) use self::tags::{column_tag, rows_tag};
 use self::values::Calls;
-use crate::queries::completion::Execution;
-use crate::queries::effects::{Effects, Task};
+use crate::queries::completion::{Execution, Task};
+use crate::queries::effects::Effects;
 use crate::schema::Schema;
 use crate::source::{FunctionId, Source};
 

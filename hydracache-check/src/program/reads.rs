@@ -100,8 +100,8 @@ fn has_tags_by_hand(links: &ReadLinks, schema_tags: &SchemaTags) -> bool {
 }
 
 impl Attributes {
-    /// The entities that have this name as their `table`, their `collection` or their own name, and those that an
-    /// ORM maps to the table.
+    /// The entities that have this name as their `table`, their `collection` or their own name, and those
+    /// that an ORM maps to the table.
     pub(crate) fn entities_of_table(&self, table: &str) -> impl Iterator<Item = &'static EntityDescriptor> {
         self.entities.iter().copied().filter(move |entity| {
             [entity.table(), entity.collection(), Some(entity.entity())].contains(&Some(table))

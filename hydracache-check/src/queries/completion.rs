@@ -1,6 +1,9 @@
 //! What tells whether a function's writes are committed when it returns.
 
-use super::effects::{Names, Task};
+use std::collections::BTreeSet;
+use std::ops::RangeInclusive;
+
+use crate::source::FunctionId;
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Completion {
@@ -14,6 +17,17 @@ pub(crate) struct Completion {
     pub(crate) has_local_error: bool,
     /// It takes a closure or a future.
     pub(crate) takes_code: bool,
+}
+
+/// A spawned task that its function does not wait for, a stored closure, or a worker's loop. An invalidation
+/// at the function's return would come too early, or never.
+#[derive(Clone, Debug)]
+pub(crate) struct Task {
+    pub(crate) lines: RangeInclusive<usize>,
+    pub(crate) callees: BTreeSet<FunctionId>,
+    pub(crate) has_invalidation: bool,
+    /// It sends a statement, whose text may be outside its lines.
+    pub(crate) sends_statement: bool,
 }
 
 /// Whether a function runs its own statements.
@@ -32,6 +46,7 @@ pub(crate) enum Execution {
 
 /// A function's part in a database transaction.
 #[derive(Clone, Debug, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "a function may have any combination of these")]
 pub(crate) struct Transaction {
     pub(crate) takes: Connection,
     pub(crate) begins: bool,
@@ -41,9 +56,9 @@ pub(crate) struct Transaction {
     pub(crate) acquires: bool,
     pub(crate) of_db_cache: Option<DbCacheTransaction>,
     /// The names of the calls that get the transaction which it commits.
-    pub(crate) lent_to: Names,
+    pub(crate) lent_to: BTreeSet<String>,
     /// The names of the calls that get the connection which it takes.
-    pub(crate) passed_to: Names,
+    pub(crate) passed_to: BTreeSet<String>,
     /// It mentions `CommitHook`, with which a blocking write invalidates at Diesel's commit.
     pub(crate) installs_hook: bool,
 }

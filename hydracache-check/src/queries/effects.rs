@@ -2,10 +2,9 @@
 //! schema.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::ops::RangeInclusive;
 
 use super::bindings::{Arguments, Binding, Bindings};
-use super::completion::Completion;
+use super::completion::{Completion, Task};
 use crate::schema::Place;
 use crate::source::{FunctionId, ItemPath};
 
@@ -133,17 +132,6 @@ pub(crate) enum Invalidation {
     Function(FunctionId),
     /// It may invalidate anything, for this reason.
     Trusted(&'static str),
-}
-
-/// A spawned task that its function does not wait for, a stored closure, or a worker's loop. An invalidation
-/// at the function's return would come too early, or never.
-#[derive(Clone, Debug)]
-pub(crate) struct Task {
-    pub(crate) lines: RangeInclusive<usize>,
-    pub(crate) callees: BTreeSet<FunctionId>,
-    pub(crate) has_invalidation: bool,
-    /// It sends a statement, whose text may be outside its lines.
-    pub(crate) sends_statement: bool,
 }
 
 #[derive(Clone, Debug, Default)]

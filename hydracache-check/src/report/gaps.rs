@@ -90,7 +90,8 @@ fn notes(program: &Program, finding: &Finding) -> Vec<String> {
     for (tag, bound) in wrong.map(|other| (other.tag, other.bound)).collect::<BTreeSet<_>>() {
         lines.push(format!("`{tag}` has the wrong id: the statement binds `{bound}`"));
     }
-    for early in BTreeSet::from_iter(finding.gaps.iter().filter_map(|gap| gap.too_early)) {
+    let too_early: BTreeSet<_> = finding.gaps.iter().filter_map(|gap| gap.too_early).collect();
+    for early in too_early {
         let name = program.names.shortest(early);
         lines.push(format!("`{name}` invalidates before the commit, so a read can cache the old row again"));
     }

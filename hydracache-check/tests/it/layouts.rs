@@ -151,7 +151,7 @@ fn a_passing_test_shows_its_summary() {
 fn a_path_dependency_is_read_even_if_it_is_not_a_member() {
     if std::env::var_os(IN_CHILD).is_some() {
         let check = hydracache_check::queries();
-        println!("found {:?}", Vec::from_iter(check.clone().tables().into_keys()));
+        println!("found {:?}", check.clone().tables().into_keys().collect::<Vec<_>>());
         return check.run();
     }
     let app = manifest("app")

@@ -69,7 +69,7 @@ pub(crate) fn pairs(check: Queries) -> String {
         pairs.extend(quoted(reads).into_iter().map(|read| (file, number, read, write)));
     }
     pairs.sort_unstable();
-    Vec::from_iter(pairs.iter().map(|(_, _, read, write)| format!("{write}>{read}"))).join(" ")
+    pairs.iter().map(|(_, _, read, write)| format!("{write}>{read}")).collect::<Vec<_>>().join(" ")
 }
 
 fn quoted(text: &str) -> Vec<&str> {

@@ -23,7 +23,7 @@ enum Version {
     New,
 }
 
-impl<'a> Choice<'a> {
+impl Choice<'_> {
     pub(super) fn exact(&self) -> Option<Vec<String>> {
         if let Some(tags) = self.corrected_tags() {
             return Some(tags);

@@ -13,13 +13,13 @@ fn level(id: i64) -> i64 {
 }
 
 #[invalidates(tags = ["lock:{id}"])]
-fn fill(_connection: &mut driver::Connection, id: i64) {
-    query::<()>("update locks set level = 1 where id = $1", id);
+fn fill(connection: &mut driver::Connection, id: i64) {
+    connection.execute("update locks set level = 1 where id = $1", id);
 }
 
 #[invalidates(tags = ["lock:{id}"], at = commit(list))]
-fn drain(_connection: &mut driver::Connection, list: &CommitList, id: i64) {
-    query::<()>("update locks set level = 0 where id = $1", id);
+fn drain(connection: &mut driver::Connection, list: &CommitList, id: i64) {
+    connection.execute("update locks set level = 0 where id = $1", id);
 }
 
 #[invalidates(tags = ["lock:{id}"])]

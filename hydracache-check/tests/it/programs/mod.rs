@@ -39,6 +39,10 @@ mod driver {
             Transaction
         }
 
+        pub(super) fn execute(&mut self, sql: &str, parameter: i64) {
+            super::query::<()>(sql, parameter);
+        }
+
         pub(super) fn fetch_one(&self, sql: &str, parameter: i64) -> Result<String, ()> {
             Ok(super::query(sql, parameter))
         }

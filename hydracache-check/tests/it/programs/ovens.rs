@@ -19,5 +19,5 @@ fn hot_ovens() -> i64 {
 }
 
 fn stoke(id: i64) {
-    super::query("update kilns set heat = 1000 where id = $1", id)
+    super::query::<()>("update kilns set heat = 1000 where id = $1", id);
 }

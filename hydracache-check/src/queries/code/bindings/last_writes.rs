@@ -80,7 +80,9 @@ struct Findings<'a> {
 impl<'a> Findings<'a> {
     fn of(statements: &[Stmt], variable: Option<&'a Ident>) -> Self {
         let mut findings = Self { variable, ..Self::default() };
-        statements.iter().for_each(|statement| findings.visit_stmt(statement));
+        for statement in statements {
+            findings.visit_stmt(statement);
+        }
         findings
     }
 

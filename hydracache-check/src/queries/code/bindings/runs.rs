@@ -1,7 +1,7 @@
 //! Collects the places that run each string of one body.
 //!
-//! A string has bindings only if each mention of it is such a place. Any other mention, such as an argument of
-//! a helper, may run it with other values.
+//! A string has bindings only if each mention of it is such a place. Any other mention, such as an argument
+//! of a helper, may run it with other values.
 
 use std::collections::{BTreeSet, HashMap};
 use std::ptr;

@@ -131,8 +131,8 @@ impl Scope<'_> {
     }
 }
 
-/// Whether the name does not come from a macro's definition, whose tokens have the span of the call's `!`. A macro's
-/// own variable may have the name of an argument, without hiding it.
+/// Whether the name does not come from a macro's definition, whose tokens have the span of the call's `!`. A
+/// macro's own variable may have the name of an argument, without hiding it.
 pub(super) fn is_written_out(name: &Ident) -> bool {
     let span = name.span();
     // The width is cheaper to get than the text.

@@ -82,7 +82,7 @@ impl Body<'_> {
         match self.scope.callees_of(call, usage) {
             _ if !handles.is_empty() => self.add_handle_call(&handles, &name),
             Callees::Known(callees) => {
-                self.add_call(&callees, [&*call.receiver].into_iter().chain(&call.args))
+                self.add_call(&callees, [&*call.receiver].into_iter().chain(&call.args));
             }
             Callees::Ambiguous => drop(self.effects.ambiguous.insert((name.clone(), call.args.len() + 1))),
             Callees::Foreign => self.effects.invalidations.extend(self.scope.invalidations_of(call)),

@@ -9,8 +9,7 @@ use super::Body;
 use crate::queries::code::calls::Usage;
 use crate::queries::code::closures::Fate;
 use crate::queries::code::tasks::{is_worker_loop, may_be_worker_loop, sends_statement};
-use crate::queries::completion::Connection;
-use crate::queries::effects::Task;
+use crate::queries::completion::{Connection, Task};
 
 impl Body<'_> {
     pub(super) fn visit_used(&mut self, expr: &Expr, usage: Usage) {
