@@ -2,10 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use syn::visit::Visit;
+
 use crate::exceptions::{Allowed, Exceptions};
 use crate::program::Program;
 use crate::queries::effects::Doubt;
-use crate::source::{FunctionId, Unreadable};
+use crate::source::{FunctionId, Unreadable, strings_in};
+use crate::tokens;
 
 /// A file, a line and a message, in the order of the report.
 type Finding<'a> = (&'a str, usize, String);
@@ -21,6 +24,9 @@ const BUILT_IN_TABLES: [&str; 8] = [
     "seaql_migrations",
     "refinery_schema_history",
 ];
+
+/// A label such as "Select a song from the list" is valid SQL.
+const ARTICLES: [&str; 6] = ["the", "a", "an", "this", "your", "our"];
 
 pub(super) fn describe(program: &Program, exceptions: &Exceptions) -> Vec<String> {
     let mut findings = BTreeSet::new();
@@ -171,6 +177,9 @@ fn undefined_tables<'a>(program: &Program<'a>, exceptions: &Exceptions) -> Vec<F
             if is_built_in || program.schema.defines(table) || findings.contains_key(table) {
                 continue;
             }
+            if ARTICLES.contains(&&**table) || is_subquery(program, &read.body, table) {
+                continue;
+            }
             let allowing = [Allowed::NoSchema, Allowed::Table(table.clone()), Allowed::Read(id)];
             if !allowing.iter().any(|allowed| exceptions.allows(allowed)) {
                 let text = format!(
@@ -183,4 +192,29 @@ fn undefined_tables<'a>(program: &Program<'a>, exceptions: &Exceptions) -> Vec<F
         }
     }
     findings.into_values().collect()
+}
+
+/// Whether a `WITH` in any string of these functions defines the name. Each piece of a query is read alone.
+fn is_subquery(program: &Program, functions: &BTreeSet<FunctionId>, name: &str) -> bool {
+    struct Strings(Vec<String>);
+
+    impl Visit<'_> for Strings {
+        fn visit_lit_str(&mut self, literal: &syn::LitStr) {
+            self.0.push(literal.value());
+        }
+
+        fn visit_macro(&mut self, call: &syn::Macro) {
+            self.0.extend(strings_in(call.tokens.clone()).iter().map(syn::LitStr::value));
+        }
+    }
+
+    let mut strings = Strings(Vec::new());
+    for &function in functions {
+        strings.visit_block(&program.source.functions[function].body);
+    }
+    strings.0.iter().flat_map(|text| tokens::statements(text)).any(|statement| {
+        statement.words().windows(3).any(|words| {
+            matches!(words, ["with" | "recursive", own, "as" | "("] | [own, "as", "(" | "materialized"] if *own == name)
+        })
+    })
 }

@@ -2,10 +2,10 @@
 
 use std::collections::HashSet;
 
-use syn::visit::Visit;
+use syn::visit::{self, Visit};
 
 use super::Schema;
-use crate::source::{Layout, Source, Unreadable, line_of, read_text, strings_in};
+use crate::source::{Function, FunctionKind, Layout, Source, Unreadable, line_of, read_text, strings_in};
 
 /// The comments that begin the down part of a script, without their spaces and most signs: those of dbmate,
 /// sql-migrate, goose, tern, MyBatis and Play.
@@ -42,7 +42,7 @@ impl Schema {
                 Err(error) => schema.unreadable.push(Unreadable::file(file, &error)),
             }
         }
-        for function in source.functions.iter().filter(|function| function.name != "down") {
+        for function in source.functions.iter().filter(|function| !is_down_item(function)) {
             Strings { file: &source.files[function.file].shown, scripts: &mut scripts }
                 .visit_block(&function.body);
         }
@@ -81,6 +81,11 @@ fn is_down(path: &str, paths: &HashSet<&str>) -> bool {
         None => name.strip_prefix('U').map(|rest| format!("{directory}V{rest}")),
     };
     is_labelled || counterpart.is_some_and(|up| paths.contains(&*up))
+}
+
+fn is_down_item(function: &Function) -> bool {
+    let is_constant = function.kind == FunctionKind::Constant;
+    function.name == "down" || (is_constant && matches!(&*function.name, "DOWN" | "DOWN_SQL" | "SQL_DOWN"))
 }
 
 /// The script with empty lines in place of its down part, so that the others keep their numbers.
@@ -137,6 +142,15 @@ impl Visit<'_> for Strings<'_, '_> {
                 text,
                 is_string: true,
             });
+        }
+    }
+
+    /// `rusqlite_migration` has `M::up("..").down("..")`.
+    fn visit_expr_method_call(&mut self, call: &syn::ExprMethodCall) {
+        if call.method == "down" {
+            self.visit_expr(&call.receiver);
+        } else {
+            visit::visit_expr_method_call(self, call);
         }
     }
 

@@ -45,7 +45,7 @@ pub(crate) struct Schema {
 }
 
 /// Where a statement of the schema is.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Place {
     pub(crate) file: String,
     pub(crate) line: usize,

@@ -13,6 +13,8 @@ pub(crate) struct Trigger {
     pub(crate) name: String,
     /// A [`HOLE`] if a block computes the table. The trigger may then be on each table.
     pub(crate) table: String,
+    /// It runs after the write, so the row that it returns is ignored.
+    pub(crate) is_after: bool,
     pub(crate) on_insert: bool,
     /// `*` stands for each column.
     pub(crate) on_update_of: BTreeSet<String>,
@@ -80,6 +82,7 @@ impl Schema {
             kind: kind.to_owned(),
             name: name.to_owned(),
             table: table.to_owned(),
+            is_after: events.first() == Some(&"after"),
             on_insert: events.iter().any(|event| matches!(*event, "insert" | HOLE)),
             on_update_of,
             on_delete: events.iter().any(|event| matches!(*event, "delete" | "truncate" | HOLE)),

@@ -3,7 +3,7 @@
 use super::migrations::Script;
 use super::{Place, Schema};
 use crate::source::Unreadable;
-use crate::tokens::{self, HOLE, STRING, Tokens, split_name};
+use crate::tokens::{self, HOLE, STRING, Tokens, after, split_name};
 
 /// A routine may call itself.
 const MAX_NESTED_CALLS: usize = 4;
@@ -82,7 +82,12 @@ impl Schema {
         let text = statement.text_of(statement.words).to_lowercase();
         let has_key = text.contains("references") && (!statement.is_string || text.contains("table"));
         let has_body = ["begin", "execute", "each row"].iter().any(|sign| text.contains(sign));
-        if has_key || (text.contains("create") && text.contains("trigger") && has_body) {
+        let has_trigger = if statement.is_string {
+            begins_trigger(statement.words)
+        } else {
+            text.contains("create") && text.contains("trigger")
+        };
+        if has_key || (has_trigger && has_body) {
             self.unreadable.push(unreadable);
         } else if !statement.is_string {
             self.not_understood.push(unreadable);
@@ -132,6 +137,14 @@ impl Schema {
             }
         }
     }
+}
+
+/// Tells SQL from a text such as "Create a trigger that executes the job".
+fn begins_trigger(words: &[&str]) -> bool {
+    let definition = after(words, &["create"]).and_then(|rest| after(rest, &["trigger"])).unwrap_or_default();
+    definition.windows(2).any(|pair| {
+        matches!(pair, ["insert" | "update" | "delete" | "truncate", "on" | "of"] | ["each", "row"])
+    })
 }
 
 /// The SQL that begins with the first string of a statement, with a [`HOLE`] for each computed part.

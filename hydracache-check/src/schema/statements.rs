@@ -81,7 +81,9 @@ impl Schema {
     fn create_table(&mut self, name: &str, rest: &[&str]) -> Option<()> {
         let elements = match rest {
             ["(", elements @ ..] => list(elements),
-            ["as" | "using" | "like" | "partition" | "select" | "of", ..] => Vec::new(),
+            ["as" | "using" | "like" | "partition" | "select" | "of", ..]
+            | ["on", "commit", ..]
+            | ["with", "(", ..] => Vec::new(),
             _ => return None,
         };
         if !self.only_adds {

@@ -4,6 +4,7 @@ mod attributes;
 mod bad_input;
 mod bindings;
 mod calls;
+mod doubts;
 mod editing;
 mod exceptions;
 mod fixes;

@@ -56,7 +56,7 @@ fn the_writes_of_each_database_are_understood() {
         ("insert low_priority ignore into a values ({})", "inserts a"),
         ("copy a (x) from stdin", "inserts a"),
         ("begin; delete from b; update a set x = ';--'; commit", "deletes b, updates a.x"),
-        ("call tidy()", "listed"),
+        ("call tidy()", "unknown write"),
     ];
     assert_cases(&cases, of_sql);
 }

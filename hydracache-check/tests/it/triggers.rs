@@ -163,7 +163,7 @@ fn the_writes_of_a_routine_belong_to_its_caller() {
         (UPDATE, "deletes b, updates a.x"),
         ("select archive(1)", "deletes b"),
         ("call app.tidy()", "deletes b"),
-        ("call app.other()", "listed"),
+        ("call app.other()", "unknown write"),
         ("select search()", ""),
     ];
     assert_cases(&cases, |sql| facts(&migration, sql));

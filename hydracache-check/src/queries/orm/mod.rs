@@ -8,10 +8,12 @@ mod diesel;
 mod findings;
 mod flow;
 mod sea;
+mod spare_sql;
 mod value;
 
 use self::catalog::{Catalog, attributes, items, path_in};
 use self::flow::{Flow, Orm};
+use self::spare_sql::has_spare_sql;
 use self::value::Value;
 use super::completion::Execution;
 use super::effects::Effects;
@@ -48,7 +50,8 @@ pub(super) fn read(source: &Source, schema: &mut Schema, effects: &mut [Effects]
     declare_entity_tables(&catalog, schema);
 
     let unexpanded = catalog.unexpanded_item_macros();
-    let has_strings: Vec<_> = effects.iter().map(|own| !own.statements.is_empty()).collect();
+    let has_strings: Vec<_> =
+        source.functions.iter().zip(&*effects).map(|(function, own)| has_spare_sql(function, own)).collect();
     for (id, (function, own)) in source.functions.iter().zip(effects).enumerate() {
         // A migration runs before anything is cached, and a declaration runs no query.
         if function.is_migration() || diesel::is_declaration(function) || sea::is_declaration(function) {

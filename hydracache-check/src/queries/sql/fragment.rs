@@ -1,6 +1,6 @@
 //! Reads a part of a statement, as in `format!` or a `QueryBuilder`. Only its tables count, with all columns.
 
-use super::{CATALOGS, MODIFIERS};
+use super::{CATALOGS, MODIFIERS, begins_statement};
 use crate::queries::effects::{Change, Doubt, Kind, Names, Statement, Use, all_columns};
 use crate::schema::Schema;
 use crate::tokens::{HOLE, after, is_name, list, split_name};
@@ -28,8 +28,7 @@ pub(super) fn begins_clause(words: &[&str]) -> bool {
                 | "union"
                 | "copy"
                 | "refresh"
-                | "call"
-                | "do",
+                | "call",
             ..
         ]
     ) || after(words, &["(", "select"]).is_some()
@@ -41,7 +40,6 @@ pub(super) fn read(words: &[&str], certain: usize, schema: &Schema) -> Statement
     if let [HOLE, "where", ..] | [HOLE, "order", "by", ..] = words {
         statement.doubts.push(Doubt::Read { what: "it continues SQL from other code".to_owned() });
     }
-    let is_query = words.contains(&"select");
     for at in 0..words.len() {
         let previous = words[..at].last().copied();
         if matches!(previous, None | Some("(" | ")" | HOLE)) {
@@ -49,7 +47,9 @@ pub(super) fn read(words: &[&str], certain: usize, schema: &Schema) -> Statement
         }
     }
     let mentions = mentions(words);
+    let has_query = has_query(words);
     for mention @ &Mention { table, at, .. } in &mentions {
+        let is_query = has_query && !mention.follows_hole;
         if table == HOLE && is_query {
             statement.doubts.push(Doubt::ComputedTable);
         } else if schema.knows(table) || (is_query && !is_other_than_table(table, words)) {
@@ -61,11 +61,22 @@ pub(super) fn read(words: &[&str], certain: usize, schema: &Schema) -> Statement
     statement
 }
 
+/// Tells SQL from a message such as "failed to select rows from database: {error}".
+fn has_query(words: &[&str]) -> bool {
+    let begins_query = |at: usize| {
+        begins_statement(words)
+            || matches!(words[..at], [] | [.., "(" | ")" | HOLE | "union" | "all" | "except" | "intersect"])
+    };
+    (0..words.len()).any(|at| words[at] == "select" && begins_query(at))
+}
+
 /// A table after the `FROM` or `JOIN` at a position.
 struct Mention<'a> {
     table: &'a str,
     alias: &'a str,
     at: usize,
+    /// It may be a column, because the hole in `from users {order}, id` may begin another clause.
+    follows_hole: bool,
 }
 
 impl Mention<'_> {
@@ -86,11 +97,11 @@ fn mentions<'a>(words: &'a [&'a str]) -> Vec<Mention<'a>> {
             "from" if in_function.last() == Some(&true) || matches!(previous, "delete" | "distinct") => {}
             "from" if MODIFIERS.contains(&previous) => {}
             "from" | "join" => {
-                mentions.extend(tables(&words[at + 1..]).into_iter().map(|(table, alias)| Mention {
-                    table,
-                    alias,
-                    at,
-                }));
+                let mut follows_hole = false;
+                for (table, alias) in tables(&words[at + 1..]) {
+                    mentions.push(Mention { table, alias, at, follows_hole });
+                    follows_hole |= alias == HOLE;
+                }
             }
             _ => {}
         }
@@ -125,13 +136,11 @@ fn is_joined_by_key(joined: &Mention, all: &[Mention], words: &[&str], schema: &
 
 fn add_write(words: &[&str], is_start: bool, schema: &Schema, statement: &mut Statement) {
     let (target, kinds) = match words {
-        ["call", name, "(", ..] | ["call", _, ".", name, "(", ..]
+        ["call", name, "(", .., ")" | HOLE] | ["call", _, ".", name, "(", .., ")" | HOLE]
             if is_start && schema.routines_named(name).next().is_none() =>
         {
-            return statement.doubts.push(Doubt::Listed { what: format!("it calls the procedure `{name}`") });
-        }
-        ["do", "''", ..] => {
-            return statement.doubts.push(Doubt::Listed { what: "it runs a `DO` block".to_owned() });
+            let what = format!("it calls the procedure `{name}`, whose definition was not found");
+            return statement.doubts.push(Doubt::Write { what, tables: Names::new() });
         }
         _ => target_and_kinds(words).unwrap_or_default(),
     };

@@ -3,8 +3,10 @@
 //! `reads.rs` and `writes.rs` take a statement that `sqlparser` has parsed. `fragment.rs` takes all others.
 //! `bindings/` adds which argument each column must equal.
 //! `patterns.rs` first fills in computed table names, and `routines.rs` reads the code in the database.
+//! `blocks.rs` does that for a `DO` block.
 
 mod bindings;
+mod blocks;
 mod conditions;
 mod fragment;
 mod patterns;
@@ -21,7 +23,7 @@ pub(super) use self::bindings::{Bound, Returned};
 use super::counters;
 use super::effects::{Doubt, Statement};
 use crate::schema::Schema;
-use crate::tokens::{self, HOLE, after};
+use crate::tokens::{self, HOLE, STRING, after};
 
 /// The parser recurses for each parenthesis, and its visitor for each operator.
 const MAX_DEPTH: usize = 32;
@@ -76,6 +78,7 @@ fn read_variant(text: &Text, schema: &Schema) -> Vec<Statement> {
         let is_fragment = text.appended.is_some() || words.contains(&HOLE);
         let mut statement = match words[..] {
             ["create" | "alter" | "drop" | "grant" | "revoke" | "explain", ..] | [_] => continue,
+            ["do", STRING, ..] | ["do", "language", _, STRING, ..] => blocks::read(&tokens, &whole, schema),
             _ if is_fragment => {
                 let certain = (0..words.len()).take_while(|&at| tokens.span(at).start < text.value.len());
                 fragment::read(&words, certain.count(), schema)

@@ -49,7 +49,7 @@ struct Reader<'a> {
 struct Owner<'a> {
     name: &'a str,
     place: &'a Place,
-    /// Whether `NEW` is the written row there. In a helper, it is not.
+    /// Whether `NEW` is the written row there. In a helper or after the write, it is not.
     has_row: bool,
 }
 
@@ -68,6 +68,13 @@ pub(crate) fn read_trigger(trigger: &Trigger, schema: &Schema) -> Body {
         }
     }
     reader.into_body(&format!("{} {}", trigger.kind, trigger.name))
+}
+
+/// Reads code that has no name and no place in the schema.
+pub(super) fn read_block(code: &str, schema: &Schema) -> Body {
+    let mut reader = Reader { schema, trigger: None, body: Body::default(), called: BTreeSet::new() };
+    reader.read(code, Owner { name: "", place: &Place::default(), has_row: false });
+    reader.into_body("DO block")
 }
 
 /// Adds the writes of the functions and procedures that a statement of the program calls.
@@ -119,7 +126,7 @@ impl Reader<'_> {
             return;
         }
         for routine in self.schema.routines_named(name) {
-            let has_row = self.trigger.is_some_and(|trigger| trigger.runs(name));
+            let has_row = self.trigger.is_some_and(|trigger| trigger.runs(name) && !trigger.is_after);
             let owner = Owner { name, place: &routine.place, has_row };
             // A stable function can still assign the columns of a trigger's row.
             match &routine.foreign_language {

@@ -34,7 +34,7 @@ pub(crate) struct Flow<'a> {
     pub(crate) scope: Scope<'a>,
     pub(crate) findings: Findings,
     pub(crate) callees: Callees,
-    /// Whether the function, or one that it calls, has SQL in a string.
+    /// Whether the function, or one that it calls, has SQL in a string that a variable may hold.
     pub(crate) has_sql_strings: bool,
     pub(crate) function: &'a Function,
     orms: &'a [&'a dyn Orm],
