@@ -1,9 +1,11 @@
 //! What a function does to the database and the cache. Tables and columns are in lower case, without a
 //! schema.
 
-use std::collections::BTreeSet;
-use std::ops::RangeInclusive;
+use std::collections::{BTreeMap, BTreeSet};
 
+use super::bindings::{Arguments, Binding, Bindings};
+use super::completion::{Completion, Task};
+use crate::schema::Place;
 use crate::source::{FunctionId, ItemPath};
 
 pub(crate) type Names = BTreeSet<String>;
@@ -34,6 +36,8 @@ pub(crate) struct Use {
     pub(crate) by_key: bool,
     /// The outermost query filters on this table, so its rows decide which rows the result has.
     pub(crate) chooses_rows: bool,
+    /// Only rows with these values matter to the result.
+    pub(crate) bindings: Bindings,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -49,11 +53,36 @@ pub(crate) struct Change {
     pub(crate) kind: Kind,
     /// The table whose change cascades to this one.
     pub(crate) cascade_of: Option<String>,
+    /// The code in the database that makes this change or its cause, such as `trigger count_replies`.
+    pub(crate) made_by: Option<String>,
+    /// What all changed rows had in common.
+    pub(crate) before: Bindings,
+    /// What it writes to them.
+    pub(crate) after: Bindings,
 }
 
 impl Change {
     pub(crate) fn new(table: &str, kind: Kind) -> Self {
-        Self { table: table.to_owned(), kind, cascade_of: None }
+        Self {
+            table: table.to_owned(),
+            kind,
+            cascade_of: None,
+            made_by: None,
+            before: Bindings::new(),
+            after: Bindings::new(),
+        }
+    }
+
+    /// Each value that the column has in the changed rows: the old one, and then the new one. `None` if one
+    /// of them is unknown.
+    pub(crate) fn bindings_of(&self, column: &str) -> Option<Vec<&Binding>> {
+        let old = self.before.get(column);
+        let new = self.after.get(column);
+        Some(match &self.kind {
+            Kind::Insert => vec![new?],
+            Kind::Update(set) if set.contains(column) || set.contains(ALL) => vec![old?, new?],
+            Kind::Update(_) | Kind::Delete => vec![old?],
+        })
     }
 }
 
@@ -62,6 +91,11 @@ impl Change {
 pub(crate) enum Doubt {
     /// Fails the test if a cached function reads one of the tables, or if there are none.
     Write { what: String, tables: Names },
+    /// The write fires a trigger that is not understood, which fails the test. `name` is that of the function
+    /// with the problem, or else of the trigger.
+    Trigger { name: String, place: Place, what: String },
+    /// A query of a table whose name is computed. Fails the test if a cached function runs it.
+    ComputedTable,
     /// Is listed if a cached function runs it.
     Read { what: String },
     /// Is always listed.
@@ -75,6 +109,8 @@ pub(crate) struct Statement {
     pub(crate) uses: Vec<Use>,
     pub(crate) changes: Vec<Change>,
     pub(crate) doubts: Vec<Doubt>,
+    /// The columns that it only counts up, or sets to the current time.
+    pub(crate) counters: Names,
 }
 
 impl Statement {
@@ -98,33 +134,12 @@ pub(crate) enum Invalidation {
     Trusted(&'static str),
 }
 
-/// A function's part in a database transaction.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) enum Transaction {
-    #[default]
-    None,
-    /// It takes a connection, which may be in its caller's transaction.
-    Possible,
-    /// It takes a transaction or returns a query, so the write is not complete when it returns.
-    Unfinished,
-    Commits,
-    /// It has a `DbCache` transaction in this variable, which invalidates at the commit.
-    OfDbCache(String),
-}
-
-/// A spawned task that its function does not wait for, or a worker's loop. An invalidation at the function's
-/// return would come too early, or never.
-#[derive(Clone, Debug)]
-pub(crate) struct Task {
-    pub(crate) lines: RangeInclusive<usize>,
-    pub(crate) callees: BTreeSet<FunctionId>,
-    pub(crate) has_invalidation: bool,
-}
-
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Effects {
     pub(crate) statements: Vec<Statement>,
     pub(crate) callees: BTreeSet<FunctionId>,
+    /// The arguments of each call, for each callee.
+    pub(crate) calls: BTreeMap<FunctionId, Vec<Arguments>>,
     /// Functions that it passes as values, as to a router.
     pub(crate) passed: BTreeSet<FunctionId>,
     /// Callees that it calls through `uncached`, inside `untracked`, or in an untracked task.
@@ -134,6 +149,6 @@ pub(crate) struct Effects {
     /// The function in its `entries` option.
     pub(crate) shares_entries_of: Option<FunctionId>,
     pub(crate) invalidations: Vec<Invalidation>,
-    pub(crate) transaction: Transaction,
+    pub(crate) completion: Completion,
     pub(crate) tasks: Vec<Task>,
 }

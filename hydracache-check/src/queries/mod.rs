@@ -3,16 +3,24 @@
 //! | directory or file | job |
 //! |---|---|
 //! | `effects.rs` | the result of this step |
+//! | `bindings.rs` | the part of it that says which argument a column must equal |
+//! | `completion.rs` | the part that says whether a write is committed when its function returns |
 //! | `code/` | finds the strings, calls and manual invalidations in a body |
 //! | `sql/` | turns a string into uses and changes |
 //! | `orm/` | does the same for Diesel and SeaORM |
-//! | `views.rs`, `cascades.rs` | add what the schema implies |
+//! | `counters.rs` | finds the updates of counters and times |
+//! | `views.rs`, `cascades.rs`, `triggers.rs`, `inherited.rs` | add what the schema implies |
 
+pub(crate) mod bindings;
 mod cascades;
 mod code;
+pub(crate) mod completion;
+mod counters;
 pub(crate) mod effects;
+mod inherited;
 mod orm;
 mod sql;
+mod triggers;
 mod views;
 
 use self::cascades::Cascades;
@@ -25,12 +33,16 @@ use crate::source::Source;
 pub(crate) fn read(source: &Source, schema: &mut Schema) -> Vec<Effects> {
     let mut effects = code::read(source, schema);
     orm::read(source, schema, &mut effects);
+    for (function, own) in source.functions.iter().zip(&mut effects) {
+        counters::add_from_code(function, own);
+    }
 
     let views = Views::of(schema);
-    let cascades = Cascades::of(schema);
+    let cascades = Cascades::of(schema, &views);
     for statement in effects.iter_mut().flat_map(|effects| &mut effects.statements) {
         views.add_tables(statement);
-        cascades.add_to(&mut statement.changes);
+        cascades.add_to(statement);
+        inherited::add_bindings(&mut statement.changes, schema);
     }
     effects
 }

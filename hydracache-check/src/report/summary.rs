@@ -22,6 +22,7 @@ pub(super) fn write(program: &Program) -> String {
     for (label, items) in [
         ("no query found", without_query(program)),
         ("trusted", trusted(program)),
+        ("ids taken for equal", unproved_ids(program)),
         ("not followed", not_followed(program, &in_reads)),
         ("not understood", not_understood(program, &in_reads)),
     ] {
@@ -54,6 +55,13 @@ fn trusted(program: &Program) -> BTreeSet<String> {
         .collect()
 }
 
+fn unproved_ids(program: &Program) -> BTreeSet<String> {
+    let ids = program.unproved_ids.borrow();
+    ids.iter()
+        .map(|(id, tag, bound)| format!("{} (`{tag}` and `{bound}`)", program.names.shortest(*id)))
+        .collect()
+}
+
 /// Code in the database, and the ambiguous calls that may hide a write or a cached function's query.
 fn not_followed(program: &Program, in_reads: &BTreeSet<FunctionId>) -> BTreeSet<String> {
     let writing = methods(program, &program.graph.writing);
@@ -80,10 +88,15 @@ fn not_understood(program: &Program, in_reads: &BTreeSet<FunctionId>) -> BTreeSe
     }
     for (id, effects) in program.effects.iter().enumerate() {
         for doubt in effects.statements.iter().flat_map(|statement| &statement.doubts) {
-            let (Doubt::Read { what } | Doubt::Write { what, .. } | Doubt::Listed { what }) = doubt;
-            if in_reads.contains(&id) || !matches!(doubt, Doubt::Read { .. }) {
-                items.insert(format!("{} ({what})", program.names.shortest(id)));
-            }
+            let function = || program.names.shortest(id);
+            items.insert(match doubt {
+                Doubt::Read { .. } | Doubt::ComputedTable if !in_reads.contains(&id) => continue,
+                Doubt::ComputedTable => format!("{} (a table's name is computed)", function()),
+                Doubt::Trigger { name, what, .. } => format!("{name} ({what})"),
+                Doubt::Read { what } | Doubt::Write { what, .. } | Doubt::Listed { what } => {
+                    format!("{} ({what})", function())
+                }
+            });
         }
     }
     items

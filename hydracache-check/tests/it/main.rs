@@ -2,14 +2,21 @@
 
 mod attributes;
 mod bad_input;
+mod bindings;
 mod calls;
+mod doubts;
+mod editing;
 mod exceptions;
 mod fixes;
+mod ids;
 mod layouts;
 mod orm;
+mod placement;
 mod programs;
 mod project;
 mod rules;
 mod schema;
+mod scripts;
 mod statements;
 mod tasks;
+mod triggers;

@@ -1,9 +1,13 @@
 //! The variables of one function, and their declared types.
 
+use std::cell::RefCell;
+
 use syn::visit::{self, Visit};
 use syn::{Expr, FnArg, Item, Member, Pat, ReturnType, Type};
 
 use super::index::Index;
+use super::picks::Picks;
+use crate::queries::bindings::{Arguments, Value};
 use crate::queries::effects::Invalidation;
 use crate::source::{Function, ItemPath, ModuleId, name_of, words};
 
@@ -17,10 +21,24 @@ pub(super) struct Variable {
     pub(super) types: Types,
     /// Its value, if it is an immutable string.
     pub(super) text: Option<String>,
+    /// Its possible values, if it is an immutable string that contains a choice.
+    pub(super) variants: Vec<String>,
     /// Its value, if it is a tag or a list of tags.
     pub(super) tags: Option<Vec<Invalidation>>,
     /// The index of the string that a `push` on it continues.
     pub(super) builds: Option<usize>,
+    /// The argument that it holds.
+    pub(super) value: Option<Value>,
+    /// Its text, if it is a prepared statement.
+    pub(super) prepared: Option<String>,
+    /// Its text and its parameters so far, if it is a query of sqlx.
+    pub(super) query: Option<(String, Arguments)>,
+}
+
+impl Variable {
+    pub(super) fn is_string(&self) -> bool {
+        self.text.is_some() || !self.variants.is_empty()
+    }
 }
 
 pub(super) struct Scope<'a> {
@@ -30,11 +48,15 @@ pub(super) struct Scope<'a> {
     pub(super) variables: Vec<Variable>,
     /// How many constants are being evaluated around this one.
     pub(super) depth: usize,
+    /// `Some` while the variants of a string are collected.
+    pub(super) picks: RefCell<Option<Picks>>,
+    /// Whether a name may mean a variable that was not seen.
+    pub(super) is_opaque: bool,
 }
 
 impl<'a> Scope<'a> {
     pub(super) fn new(index: &'a Index<'a>, function: &'a Function) -> Self {
-        Self { index, function, variables: Vec::new(), depth: 0 }
+        Self { index, function, variables: Vec::new(), depth: 0, picks: RefCell::default(), is_opaque: false }
     }
 
     pub(super) fn declare_parameters(&mut self) {
@@ -50,7 +72,12 @@ impl<'a> Scope<'a> {
 
     pub(super) fn declare(&mut self, pattern: &Pat, types: &Types) {
         match pattern {
-            Pat::Ident(variable) => self.add_variable(name_of(&variable.ident), types.clone()),
+            Pat::Ident(variable) => {
+                variable.subpat.iter().for_each(|(_, inner)| self.declare(inner, types));
+                self.add_variable(name_of(&variable.ident), types.clone());
+            }
+            Pat::Or(either) => either.cases.iter().for_each(|case| self.declare(case, types)),
+            Pat::Paren(inner) => self.declare(&inner.pat, types),
             Pat::Type(typed) => self.declare(&typed.pat, &self.types_in(self.function.module, &typed.ty)),
             Pat::Reference(inner) => self.declare(&inner.pat, types),
             Pat::Guard(inner) => self.declare(&inner.pat, types),

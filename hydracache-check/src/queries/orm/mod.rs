@@ -8,14 +8,17 @@ mod diesel;
 mod findings;
 mod flow;
 mod sea;
+mod spare_sql;
 mod value;
 
-use self::catalog::Catalog;
+use self::catalog::{Catalog, attributes, items, path_in};
 use self::flow::{Flow, Orm};
+use self::spare_sql::has_spare_sql;
 use self::value::Value;
-use super::effects::{Effects, Transaction};
+use super::completion::Execution;
+use super::effects::Effects;
 use crate::schema::Schema;
-use crate::source::{FunctionKind, Source};
+use crate::source::{FunctionKind, Source, name_of};
 
 /// Adds each function's ORM statements to `effects`, and the keys that the ORMs declare to `schema`.
 pub(super) fn read(source: &Source, schema: &mut Schema, effects: &mut [Effects]) {
@@ -29,17 +32,28 @@ pub(super) fn read(source: &Source, schema: &mut Schema, effects: &mut [Effects]
     if catalog.has_sea {
         orms.push(&sea::SeaOrm);
     }
+    let has_migrations = sea::has_migrations(source);
+    if orms.is_empty() && !has_migrations {
+        return;
+    }
+    // Each step below uses what the earlier ones have declared.
+    catalog.index_functions();
+    if has_migrations {
+        sea::declare_migrations(&catalog, schema);
+    }
     if orms.is_empty() {
         return;
     }
-    catalog.index_functions();
     sea::declare_relations(&mut catalog, schema);
     sea::declare_hooks(&mut catalog, schema);
     catalog.complete(schema);
+    declare_entity_tables(&catalog, schema);
 
     let unexpanded = catalog.unexpanded_item_macros();
-    let has_strings: Vec<_> = effects.iter().map(|own| !own.statements.is_empty()).collect();
+    let has_strings: Vec<_> =
+        source.functions.iter().zip(&*effects).map(|(function, own)| has_spare_sql(function, own)).collect();
     for (id, (function, own)) in source.functions.iter().zip(effects).enumerate() {
+        // A migration runs before anything is cached, and a declaration runs no query.
         if function.is_migration() || diesel::is_declaration(function) || sea::is_declaration(function) {
             continue;
         }
@@ -48,12 +62,27 @@ pub(super) fn read(source: &Source, schema: &mut Schema, effects: &mut [Effects]
         let result = flow.run();
         // The fix belongs to the caller that runs the statement, or whose write runs the hook.
         if matches!(result, Value::Write(_)) || sea::is_hook(function) {
-            own.transaction = Transaction::Unfinished;
+            own.completion.execution = Execution::ByCaller;
         }
         if function.kind == FunctionKind::Macro && unexpanded.contains(&function.name) {
             flow.findings.unknown_write("a call of this macro cannot be expanded");
         }
         flow.callees.correct(own, source);
         own.statements.extend(flow.findings.into_statements(&catalog));
+    }
+}
+
+/// An entity's name need not be like that of its table, as with `oven` for the rows of `kilns`.
+fn declare_entity_tables(catalog: &Catalog<'_>, schema: &mut Schema) {
+    for (module, item) in items(catalog.source) {
+        let syn::Item::Struct(item) = item else { continue };
+        if !attributes::has(&item.attrs, "HydraCacheEntity") {
+            continue;
+        }
+        let path = path_in(catalog.source, module, name_of(&item.ident));
+        let row = catalog.type_at(&path).unwrap_or_default();
+        if let Some(table) = row.entity().or_else(|| diesel::row_table(catalog, &row)) {
+            schema.entity_tables.insert(path, catalog.tables[table].name.clone());
+        }
     }
 }

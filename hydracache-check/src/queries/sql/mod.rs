@@ -1,23 +1,39 @@
 //! Turns a string into uses and changes, if it is SQL.
 //!
 //! `reads.rs` and `writes.rs` take a statement that `sqlparser` has parsed. `fragment.rs` takes all others.
+//! `bindings/` adds which argument each column must equal.
+//! `patterns.rs` first fills in computed table names, and `routines.rs` reads the code in the database.
+//! `blocks.rs` does that for a `DO` block.
 
+mod bindings;
+mod blocks;
 mod conditions;
 mod fragment;
+mod patterns;
 mod reads;
+pub(super) mod routines;
 mod writes;
 
 use sqlparser::ast::{self, Ident, ObjectName};
 use sqlparser::dialect::{Dialect, MySqlDialect, PostgreSqlDialect, SQLiteDialect};
 use sqlparser::parser::Parser;
 
+use self::bindings::Links;
+pub(super) use self::bindings::{Bound, Returned};
+use super::counters;
 use super::effects::{Doubt, Statement};
 use crate::schema::Schema;
-use crate::tokens::{self, HOLE, after};
+use crate::tokens::{self, HOLE, STRING, after};
 
 /// The parser recurses for each parenthesis, and its visitor for each operator.
 const MAX_DEPTH: usize = 32;
 const MAX_TOKENS: usize = 10_000;
+
+/// The words that may stand before a table, and do not matter here.
+const MODIFIERS: [&str; 6] = ["only", "ignore", "low_priority", "high_priority", "delayed", "quick"];
+
+/// The schemas in which a database describes itself. No migration creates their tables.
+const CATALOGS: [&str; 5] = ["information_schema", "pg_catalog", "performance_schema", "mysql", "sys"];
 
 /// A string in a function.
 #[derive(Clone)]
@@ -26,12 +42,16 @@ pub(super) struct Text {
     pub(super) value: String,
     /// What the program may append, as with a `QueryBuilder`. `None` if the string is complete.
     pub(super) appended: Option<String>,
+    pub(super) bound: Bound,
 }
 
 #[derive(Default)]
 pub(super) struct Reading {
     pub(super) statement: Statement,
     pub(super) outputs: Vec<Output>,
+    /// The address of each table in the parsed statement, and the index of its use.
+    factors: Vec<(*const ast::TableFactor, usize)>,
+    pub(super) links: Links,
 }
 
 /// A column that a query returns unchanged.
@@ -43,25 +63,35 @@ pub(super) struct Output {
 }
 
 pub(super) fn read(text: &Text, schema: &Schema) -> Vec<Statement> {
+    let variants = patterns::with_tables(&text.value, schema).into_iter();
+    variants.flat_map(|value| read_variant(&Text { value, ..text.clone() }, schema)).collect()
+}
+
+fn read_variant(text: &Text, schema: &Schema) -> Vec<Statement> {
     let whole = format!("{} {}", text.value, text.appended.as_deref().unwrap_or_default());
     let mut found = Vec::new();
-    for tokens in tokens::statements(&whole) {
+    let all = tokens::statements(&whole);
+    // Drivers differ in how they divide the parameters among several statements.
+    let bound = if all.len() == 1 { &text.bound } else { &Bound::default() };
+    for tokens in all {
         let words = tokens.words();
         let is_fragment = text.appended.is_some() || words.contains(&HOLE);
-        let statement = match words[..] {
+        let mut statement = match words[..] {
             ["create" | "alter" | "drop" | "grant" | "revoke" | "explain", ..] | [_] => continue,
+            ["do", STRING, ..] | ["do", "language", _, STRING, ..] => blocks::read(&tokens, &whole, schema),
             _ if is_fragment => {
-                let certain = tokens::statements(text.value.get(tokens.range.start..).unwrap_or_default());
-                fragment::read(&words, certain.first().map_or(0, |start| start.words().len()), schema)
+                let certain = (0..words.len()).take_while(|&at| tokens.span(at).start < text.value.len());
+                fragment::read(&words, certain.count(), schema)
             }
             _ if begins_statement(&words) => {
-                read_whole(&whole[tokens.range.clone()], &words, schema).statement
+                read_whole(&whole[tokens.range.clone()], &words, bound, schema).statement
             }
             _ if fragment::begins_clause(&words) => fragment::read(&words, 0, schema),
             _ => continue,
         };
+        routines::add_calls(&words, schema, &mut statement);
         if !statement.is_empty() {
-            found.push(Statement { line: text.line, ..statement });
+            found.push(Statement { line: text.line, counters: counters::in_sql(&words), ..statement });
         }
     }
     found
@@ -71,7 +101,7 @@ pub(super) fn read(text: &Text, schema: &Schema) -> Vec<Statement> {
 pub(super) fn read_view(text: &str, schema: &Schema) -> Reading {
     let tokens = tokens::statements(text).pop().unwrap_or_default();
     let words = tokens.words();
-    read_whole(text, after(&words, &["as"]).unwrap_or(&words), schema)
+    read_whole(text, after(&words, &["as"]).unwrap_or(&words), &Bound::default(), schema)
 }
 
 fn begins_statement(words: &[&str]) -> bool {
@@ -82,10 +112,11 @@ fn begins_statement(words: &[&str]) -> bool {
     )
 }
 
-fn read_whole(text: &str, words: &[&str], schema: &Schema) -> Reading {
+fn read_whole(text: &str, words: &[&str], bound: &Bound, schema: &Schema) -> Reading {
     let reason = match parse(text, words) {
         Ok(parsed) => {
-            let reading = reads::read(&parsed, schema);
+            let mut reading = reads::read(&parsed, schema);
+            bindings::add(&parsed, words, bound, schema, &mut reading);
             let is_query = matches!(parsed, ast::Statement::Query(_) | ast::Statement::CreateView(_));
             if is_query || !reading.statement.changes.is_empty() {
                 return reading;
@@ -101,7 +132,7 @@ fn read_whole(text: &str, words: &[&str], schema: &Schema) -> Reading {
     } else if !statement.uses.is_empty() {
         statement.doubts.push(Doubt::Read { what });
     }
-    Reading { statement, outputs: Vec::new() }
+    Reading { statement, ..Reading::default() }
 }
 
 fn parse(text: &str, words: &[&str]) -> Result<ast::Statement, String> {
@@ -112,7 +143,9 @@ fn parse(text: &str, words: &[&str]) -> Result<ast::Statement, String> {
         return Err(format!("the SQL is nested more than {MAX_DEPTH} levels deep"));
     }
     let mut dialects: [&dyn Dialect; 3] = [&PostgreSqlDialect {}, &SQLiteDialect {}, &MySqlDialect {}];
-    if text.contains('?') && !text.contains('$') {
+    // PostgreSQL's dialect takes a table or a column called `user` for its function of that name.
+    let has_user = words.contains(&"user") && !text.contains("\"user\"");
+    if has_user || (text.contains('?') && !text.contains('$')) {
         dialects.swap(0, 1);
     }
     for dialect in dialects {
@@ -148,10 +181,17 @@ fn unqualified(name: &ObjectName) -> String {
     name.0.last().and_then(|part| part.as_ident()).map(lower).unwrap_or_default()
 }
 
+fn qualifier(name: &ObjectName) -> Option<String> {
+    name.0.iter().rev().nth(1).and_then(|part| part.as_ident()).map(lower)
+}
+
 /// The table, and the name by which the statement refers to it.
 fn table_and_alias(factor: &ast::TableFactor) -> Option<(String, String)> {
     let ast::TableFactor::Table { name, alias, .. } = factor else { return None };
     let table = unqualified(name);
     let alias = alias.as_ref().map_or_else(|| table.clone(), |alias| lower(&alias.name));
-    Some((table, alias))
+    // The parser takes the `ignore` of `update ignore boats` for a table with an alias.
+    let is_modifier = matches!(&name.0[..], [part] if part.as_ident().is_some_and(|word| word.quote_style.is_none()))
+        && MODIFIERS.contains(&&*table);
+    Some((if is_modifier { alias.clone() } else { table }, alias))
 }

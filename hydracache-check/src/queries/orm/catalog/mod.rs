@@ -2,6 +2,7 @@
 
 pub(crate) mod attributes;
 mod functions;
+mod generics;
 mod macros;
 mod types;
 
@@ -25,6 +26,8 @@ pub(crate) struct Catalog<'a> {
     pub(crate) links: HashMap<ItemPath, Vec<Relation>>,
     /// By the last word of their path.
     table_index: HashMap<String, Vec<TableId>>,
+    /// The functions that turn each of the program's types into an SQL expression.
+    conversions: HashMap<ItemPath, Vec<FunctionId>>,
     statement_macros: Names,
     /// Structs, enums and traits.
     types: HashMap<ItemPath, (ModuleId, &'a syn::Item)>,
@@ -83,6 +86,7 @@ impl<'a> Catalog<'a> {
             aliases: HashMap::new(),
             links: HashMap::new(),
             table_index: HashMap::new(),
+            conversions: HashMap::new(),
             statement_macros: macros::statement_macros(source),
             types,
             functions: HashMap::new(),
@@ -150,11 +154,14 @@ impl<'a> Catalog<'a> {
         for table in self.tables.iter().filter(|table| table.library != Library::SeaQuery) {
             // Diesel's `joinable!` does not say what a delete does.
             schema.knows_cascades |= table.library == Library::SeaOrm;
+            let is_undefined = table.library != Library::SeaOrm && !schema.defines(&table.name);
             let known = schema.tables.entry(table.name.clone()).or_default();
+            known.is_undefined = is_undefined;
             known.columns.extend(table.columns.values().cloned());
             if known.key.is_empty() {
                 known.key.clone_from(&table.key);
             }
+            // A migration says what the database does. An entity may only repeat it.
             for key in &table.foreign_keys {
                 if known.references.iter().all(|reference| reference.columns != key.from_columns) {
                     known.references.push(Reference {

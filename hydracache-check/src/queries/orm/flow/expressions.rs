@@ -15,6 +15,9 @@ impl Flow<'_> {
                 self.findings.mention(column, self.clause == Clause::Filter);
             }
         }
+        if let Value::Own(path, _) = &value {
+            self.note_conversions(path);
+        }
         value
     }
 
@@ -113,7 +116,7 @@ impl Flow<'_> {
         if let Some(last) = expr.path.segments.last() {
             self.move_to(last.ident.span());
         }
-        let candidates = self.catalog.resolve(self.scope, &path);
+        let candidates = self.resolve(&path);
         if let Some(value) = self.orms.iter().find_map(|orm| orm.path(self, &path, &candidates)) {
             return value;
         }
@@ -157,6 +160,7 @@ impl Flow<'_> {
     fn lend(&mut self, place: &Expr) -> Value {
         let value = self.value(place);
         self.findings.escape(&value);
+        // The borrower may push to a list, so its known elements are no longer all.
         let may_grow = matches!(
             value,
             Value::Nothing | Value::Columns(_) | Value::Tuple(_) | Value::Equalities(_) | Value::Route(_)
@@ -179,7 +183,9 @@ impl Flow<'_> {
             self.value(&field.expr);
         }
         let rest = literal.rest.as_ref().map_or(Value::Nothing, |rest| self.value(rest));
-        let declared = self.catalog.value_of_name(self.scope, &words(&literal.path));
+        let path = words(&literal.path);
+        self.resolve(&path);
+        let declared = self.catalog.value_of_name(self.scope, &path);
         self.orms
             .iter()
             .find_map(|orm| orm.struct_literal(self, &declared, literal, &rest))

@@ -15,6 +15,7 @@ impl Flow<'_> {
 
     /// A part of a query, as in Diesel's `sql(..)` and SeaORM's `Expr::cust(..)`.
     pub(crate) fn fragment(&mut self, sql: &Value) -> Value {
+        // A column in a string has no table, so it may belong to any in the function.
         self.findings.has_unknown_columns = true;
         let Value::Text(text) = sql else {
             self.findings.unknown_read("an SQL fragment");
@@ -35,7 +36,10 @@ impl Flow<'_> {
         match statement {
             Value::Write(id) => self.findings.writes[*id].is_run = true,
             Value::Built(_) => {}
-            Value::UnknownSql => self.findings.unknown_write(UNKNOWN_SQL),
+            // The check cannot tell a migration from a script that runs while values are cached.
+            Value::UnknownSql => {
+                self.findings.unknown_write(&format!("{UNKNOWN_SQL}, which is safe to allow for migrations"));
+            }
             // That includes a query: another crate's method may have turned it into a write.
             _ => self.findings.unknown_write(&format!("the statement that `{method}` runs is unknown")),
         }

@@ -1,21 +1,22 @@
 //! Walks one function's body, and collects its effects.
 
-use std::mem;
+mod calls;
+mod tasks;
 
-use syn::spanned::Spanned;
 use syn::visit::{self, Visit};
-use syn::{BinOp, Expr, ExprCall, ExprMethodCall, Pat, Stmt};
+use syn::{BinOp, Expr, Pat, Stmt};
 
-use super::calls::{Callees, Usage};
+use super::bindings::Runs;
+use super::calls::Usage;
+use super::closures::Closures;
+use super::completion::{self, Known};
 use super::index::Index;
 use super::scope::{Scope, Types};
 use super::strings::{Strings, is_builder};
-use super::tasks::is_worker_loop;
 use super::text::{arguments, without_conversions};
-use super::transactions::{begins_db_cache_transaction, transaction_of_call};
-use crate::queries::effects::{Effects, Invalidation, Task, Transaction};
+use crate::queries::effects::Effects;
 use crate::schema::Schema;
-use crate::source::{Function, FunctionId, FunctionKind, last_word, macro_contents, name_of, words};
+use crate::source::{FunctionId, last_word, macro_contents, words};
 
 /// The macros and methods whose strings are for people, as in `.context("delete from users")`.
 const MESSAGES: [&str; 17] = [
@@ -38,30 +39,42 @@ const MESSAGES: [&str; 17] = [
     "wrap_err",
 ];
 
-pub(super) fn read(index: &Index, function: &Function, schema: &Schema) -> Effects {
+pub(super) fn read(index: &Index, id: FunctionId, schema: &Schema, known: &Known) -> Effects {
+    let function = index.function(id);
     if function.is_migration() {
         return Effects::default();
     }
     let mut scope = Scope::new(index, function);
     scope.declare_parameters();
+    scope.hold_arguments();
     let shared = index.source.cached_option(function, "entries");
     let effects = Effects {
-        transaction: scope.transaction_of_signature(),
+        completion: completion::read(&scope, known),
         shares_entries_of: shared.and_then(|path| scope.functions_at(&words(&path), None).pop()),
         ..Effects::default()
     };
-    let mut body =
-        Body { scope, effects, strings: Strings::default(), is_untracked: false, has_begun: false };
+    let closures = Closures::new(&known.parameters);
+    let mut body = Body {
+        scope,
+        effects,
+        closures,
+        strings: Strings::default(),
+        runs: Runs::of(id),
+        is_untracked: false,
+        has_begun: false,
+    };
     body.visit_block(&function.body);
-    Effects { statements: body.strings.into_statements(&body.scope, schema), ..body.effects }
+    Effects { statements: body.strings.into_statements(body.runs, &body.scope, schema), ..body.effects }
 }
 
 struct Body<'a> {
     scope: Scope<'a>,
     effects: Effects,
+    closures: Closures<'a>,
     strings: Strings,
+    runs: Runs,
     is_untracked: bool,
-    /// Whether it has called `begin`.
+    /// Whether it has begun a transaction, and not yet committed it.
     has_begun: bool,
 }
 
@@ -70,7 +83,9 @@ impl Body<'_> {
     fn add_string(&mut self, expr: &Expr) -> Option<usize> {
         let text = self.scope.text_of(expr)?;
         self.visit_holes(expr);
-        Some(self.strings.add(expr, text))
+        let at = self.strings.add(expr, text);
+        self.strings.set_variants(at, self.scope.variants_of(expr));
+        Some(at)
     }
 
     /// Visits the parts of an expression that are not in its text.
@@ -97,103 +112,8 @@ impl Body<'_> {
         self.visit_holes(piece);
     }
 
-    fn add_callees(&mut self, callees: &[FunctionId]) {
-        self.effects.callees.extend(callees);
-        if self.is_untracked {
-            self.effects.untracked.extend(callees);
-        }
-    }
-
-    fn add_handle_call(&mut self, functions: &[FunctionId], method: &str) {
-        if matches!(method, "invalidate" | "clear" | "put" | "expire" | "refresh") {
-            self.effects.invalidations.extend(functions.iter().copied().map(Invalidation::Function));
-        }
-        if matches!(method, "fetch" | "one" | "get_many" | "peek" | "find" | "refresh" | "uncached") {
-            self.add_callees(functions);
-        }
-        if method == "uncached" {
-            self.effects.untracked.extend(functions);
-        }
-    }
-
-    /// A constant, or a function that is used as a value.
-    fn visit_mention(&mut self, path: &syn::Path) {
-        for id in self.scope.functions_at(&words(path), None) {
-            if self.scope.index.function(id).kind == FunctionKind::Function {
-                self.effects.passed.insert(id);
-            } else {
-                self.add_callees(&[id]);
-            }
-        }
-    }
-
-    fn visit_call(&mut self, call: &ExprCall) {
-        let (Expr::Path(callee), None) = (&*call.func, self.scope.variable(&call.func)) else {
-            return visit::visit_expr_call(self, call);
-        };
-        let path = words(&callee.path);
-        let Some((name, parent)) = path.split_last() else { return };
-        self.add_callees(&self.scope.functions_at(&path, Some(call.args.len())));
-        self.add_handle_call(&self.scope.handles_at(parent), name);
-
-        let is_untracked = self.scope.hides_reads(&path).unwrap_or(self.is_untracked);
-        let outside = mem::replace(&mut self.is_untracked, is_untracked);
-        call.args.iter().for_each(|argument| self.visit_expr(argument));
-        self.is_untracked = outside;
-    }
-
-    fn visit_method_call(&mut self, call: &ExprMethodCall, usage: Usage) {
-        self.visit_expr(&call.receiver);
-        let name = name_of(&call.method);
-        self.has_begun |= name == "begin";
-        let handles = self.scope.handles_of(&call.receiver);
-        match self.scope.callees_of(call, usage) {
-            _ if !handles.is_empty() => self.add_handle_call(&handles, &name),
-            Callees::Known(callees) => self.add_callees(&callees),
-            Callees::Ambiguous => drop(self.effects.ambiguous.insert((name.clone(), call.args.len() + 1))),
-            Callees::Foreign => self.effects.invalidations.extend(self.scope.invalidations_of(call)),
-        }
-        if let Some(transaction) = transaction_of_call(call)
-            && !matches!(self.effects.transaction, Transaction::OfDbCache(_))
-        {
-            self.effects.transaction = transaction;
-        }
-        for argument in &call.args {
-            match &*name {
-                "push" | "push_str" | "push_unseparated" => self.append(&call.receiver, argument),
-                name if MESSAGES.contains(&name) => self.visit_holes(argument),
-                _ => self.visit_expr(argument),
-            }
-        }
-    }
-
-    fn visit_used(&mut self, expr: &Expr, usage: Usage) {
-        // A loop inside a transaction changes nothing before the commit.
-        let is_in_transaction =
-            self.has_begun || !matches!(self.effects.transaction, Transaction::None | Transaction::Possible);
-        if self.scope.detaches(expr, matches!(usage, Usage::Consumed))
-            || (!is_in_transaction && is_worker_loop(expr))
-        {
-            self.visit_task(expr);
-        } else {
-            self.visit_parts(expr, usage);
-        }
-    }
-
-    fn visit_task(&mut self, expr: &Expr) {
-        let outside = mem::take(&mut self.effects.callees);
-        let invalidations = self.effects.invalidations.len();
-        self.visit_parts(expr, Usage::Other);
-        let span = expr.span();
-        self.effects.tasks.push(Task {
-            lines: span.start().line..=span.end().line,
-            callees: self.effects.callees.clone(),
-            has_invalidation: self.effects.invalidations.len() > invalidations,
-        });
-        self.effects.callees.extend(outside);
-    }
-
     fn visit_parts(&mut self, expr: &Expr, usage: Usage) {
+        self.runs.add(expr, usage, &self.scope);
         // A variable's string was added where it was declared.
         let is_variable = self.scope.variable(without_conversions(expr)).is_some() && !is_builder(expr);
         if !is_variable && self.add_string(expr).is_some() {
@@ -212,8 +132,19 @@ impl Body<'_> {
             Expr::Assign(new) if self.strings.built_by(&new.left, &self.scope).is_some() => {
                 self.append(&new.left, &new.right);
             }
-            Expr::Let(binding) => self.visit_binding(&binding.pat, &binding.expr),
-            Expr::If(_) | Expr::While(_) => self.in_scope(|body| visit::visit_expr(body, expr)),
+            Expr::Let(binding) => self.visit_let(&binding.pat, &binding.expr),
+            Expr::If(choice) => {
+                self.in_scope(|body| {
+                    body.visit_expr(&choice.cond);
+                    body.visit_block(&choice.then_branch);
+                });
+                choice.else_branch.iter().for_each(|(_, otherwise)| self.visit_expr(otherwise));
+            }
+            Expr::Match(choice) => {
+                self.visit_expr(&choice.expr);
+                choice.arms.iter().for_each(|arm| self.visit_arm_of(&choice.expr, arm));
+            }
+            Expr::While(_) => self.in_scope(|body| visit::visit_expr(body, expr)),
             Expr::ForLoop(each) => self.in_scope(|body| {
                 body.visit_binding(&each.pat, &each.expr);
                 body.visit_block(&each.body);
@@ -224,6 +155,25 @@ impl Body<'_> {
             }),
             _ => visit::visit_expr(self, expr),
         }
+    }
+
+    fn visit_let(&mut self, pattern: &Pat, value: &Expr) {
+        let first = self.scope.variables.len();
+        let held = self.scope.held_by(pattern, value);
+        let begun = self.runs.begin_let(value, &self.scope);
+        self.visit_binding(pattern, value);
+        self.scope.hold(held, first);
+        self.runs.add_let(pattern, value, begun, &mut self.scope);
+    }
+
+    fn visit_arm_of(&mut self, matched: &Expr, arm: &syn::Arm) {
+        self.in_scope(|body| {
+            let first = body.scope.variables.len();
+            let held = body.scope.held_by(&arm.pat, matched);
+            body.scope.declare(&arm.pat, &Types::new());
+            body.scope.hold(held, first);
+            visit::visit_arm(body, arm);
+        });
     }
 
     fn visit_binding(&mut self, pattern: &Pat, value: &Expr) {
@@ -238,6 +188,7 @@ impl Body<'_> {
             builds = self.strings.built_by(value, &self.scope);
         }
         let text = self.scope.text_of(value);
+        let variants = self.scope.variants_of(value);
         let tags = self.scope.tags_of(value);
         self.scope.declare(pattern, &self.scope.types_of(value));
 
@@ -249,10 +200,8 @@ impl Body<'_> {
             variable.builds = builds;
         } else {
             variable.text = text;
+            variable.variants = variants;
             variable.tags = tags;
-        }
-        if begins_db_cache_transaction(value) {
-            self.effects.transaction = Transaction::OfDbCache(variable.name.clone());
         }
     }
 
@@ -274,13 +223,6 @@ impl Visit<'_> for Body<'_> {
         self.in_scope(|body| visit::visit_block(body, block));
     }
 
-    fn visit_arm(&mut self, arm: &syn::Arm) {
-        self.in_scope(|body| {
-            body.scope.declare(&arm.pat, &Types::new());
-            visit::visit_arm(body, arm);
-        });
-    }
-
     fn visit_stmt(&mut self, statement: &Stmt) {
         match statement {
             Stmt::Expr(expr, Some(_)) => self.visit_used(expr, Usage::Consumed),
@@ -289,7 +231,7 @@ impl Visit<'_> for Body<'_> {
                 if let Some((_, otherwise)) = &init.diverge {
                     self.visit_expr(otherwise);
                 }
-                self.visit_binding(pat, &init.expr);
+                self.visit_let(pat, &init.expr);
             }
             _ => visit::visit_stmt(self, statement),
         }
@@ -305,11 +247,16 @@ impl Visit<'_> for Body<'_> {
         {
             self.strings.append(target, template, self.scope.formatted(format), &mut self.scope);
         }
-        for statement in macro_contents(call).0 {
+        let (code, unread) = macro_contents(call);
+        // A syntax of its own may declare variables, as that of `select!` does.
+        let was_opaque = self.scope.is_opaque;
+        self.scope.is_opaque |= !unread.is_empty();
+        for statement in code {
             match &statement {
                 Stmt::Expr(expr, _) if is_write || MESSAGES.contains(&&*name) => self.visit_holes(expr),
                 _ => self.visit_stmt(&statement),
             }
         }
+        self.scope.is_opaque = was_opaque;
     }
 }

@@ -1,0 +1,83 @@
+//! What tells whether a function's writes are committed when it returns.
+
+use std::collections::BTreeSet;
+use std::ops::RangeInclusive;
+
+use crate::source::FunctionId;
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Completion {
+    pub(crate) transaction: Transaction,
+    pub(crate) execution: Execution,
+    /// Closures, `async` blocks and loops that may or may not be tasks.
+    pub(crate) possible_tasks: Vec<Task>,
+    /// It has a worker's loop outside any task, so it may never return.
+    pub(crate) has_worker_loop: bool,
+    /// It is `async`, and its error is a `Box<dyn Error>` without `Send`.
+    pub(crate) has_local_error: bool,
+    /// It takes a closure or a future.
+    pub(crate) takes_code: bool,
+}
+
+/// A spawned task that its function does not wait for, a stored closure, or a worker's loop. An invalidation
+/// at the function's return would come too early, or never.
+#[derive(Clone, Debug)]
+pub(crate) struct Task {
+    pub(crate) lines: RangeInclusive<usize>,
+    pub(crate) callees: BTreeSet<FunctionId>,
+    pub(crate) has_invalidation: bool,
+    /// It sends a statement, whose text may be outside its lines.
+    pub(crate) sends_statement: bool,
+}
+
+/// Whether a function runs its own statements.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Execution {
+    #[default]
+    Runs,
+    /// None of its calls is known to run a statement, so it may only prepare one.
+    Unknown,
+    /// It is a constant or an ORM's hook, or it returns a query.
+    ByCaller,
+    ReturnsClosure,
+    /// It returns a future, a stream or an iterator, and is not `async`.
+    Lazy,
+}
+
+/// A function's part in a database transaction.
+#[derive(Clone, Debug, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "a function may have any combination of these")]
+pub(crate) struct Transaction {
+    pub(crate) takes: Connection,
+    pub(crate) begins: bool,
+    pub(crate) commits: bool,
+    pub(crate) is_returned: bool,
+    /// It takes a single connection out of a pool.
+    pub(crate) acquires: bool,
+    pub(crate) of_db_cache: Option<DbCacheTransaction>,
+    /// The names of the calls that get the transaction which it commits.
+    pub(crate) lent_to: BTreeSet<String>,
+    /// The names of the calls that get the connection which it takes.
+    pub(crate) passed_to: BTreeSet<String>,
+    /// It mentions `CommitHook`, with which a blocking write invalidates at Diesel's commit.
+    pub(crate) installs_hook: bool,
+}
+
+/// What a value contains, at any depth. A later variant is more likely to be in a transaction.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Connection {
+    /// Nothing, or a pool.
+    #[default]
+    None,
+    /// A pool or a connection, such as `impl Executor`.
+    Generic,
+    Single,
+    Transaction,
+}
+
+/// A transaction that invalidates at its commit, and the variable that holds it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum DbCacheTransaction {
+    Argument(String),
+    Begun(String),
+}
