@@ -56,7 +56,7 @@ fn survives(write: impl Future) -> bool {
 }
 
 fn is_reported() -> bool {
-    Runtime::current().problems().iter().any(|problem| problem.to_string().contains("returns a future"))
+    Runtime::current().problems().iter().any(|problem| problem.contains("returns a future"))
 }
 
 type Outcome = Result<u64, Down>;
@@ -220,7 +220,8 @@ async fn the_future_waits_for_other_processes_if_its_output_is_send() {
         Box::pin(async { Rc::new(1) })
     }
 
-    let writes: [(fn() -> BoxFuture<'static, ()>, bool); 7] = [
+    type Write = fn() -> BoxFuture<'static, ()>;
+    let writes: [(Write, bool); 7] = [
         (|| opaque(End::Value).map(drop).boxed(), true),
         (|| boxed(End::Error).map(drop).boxed(), true),
         (|| stacked(End::Value).map(drop).boxed(), true),
