@@ -96,7 +96,8 @@ impl ReturnedFuture {
         let handling = if opaque(output).is_none() {
             probed_output_handling(write, &quote_spanned!(span=> #runtime::output_probe::<#output>()), span)
         } else {
-            // The compiler cannot yet tell whether an `impl Trait` is `Send`, but it sees a `Result` around one.
+            // The compiler cannot yet tell whether an `impl Trait` is `Send`, but it sees a `Result` around
+            // one.
             let outline = as_opaque(output).is_none().then(|| with_inferred_opaques(output));
             let has_failed = outline.map(|outline| {
                 probed(quote_spanned!(span=> #runtime::output_probe::<#outline>().__has_failed()), span)
