@@ -5,7 +5,7 @@ use std::cell::Cell;
 use std::error::Error;
 use std::fmt::Display;
 use std::rc::Rc;
-use std::sync::{Mutex, PoisonError};
+use std::sync::Mutex;
 
 use hydracache::invalidates;
 use hydracache::writes::CommitList;
@@ -48,7 +48,8 @@ async fn lends<'a>(tx: &'a CommitList, name: &'a str) -> (u64, &'a CommitList, C
     (7, tx, name.into())
 }
 
-#[invalidates(tags = ["user:{result}:{lock.lock().unwrap_or_else(PoisonError::into_inner).count_ones()}"], at = commit(tx))]
+#[invalidates(tags = ["user:{result}:{lock.lock().unwrap().count_ones()}"], at = commit(tx))]
+#[allow(clippy::unwrap_used)]
 async fn locks_in_its_tag(tx: &CommitList, lock: &Mutex<u8>) -> u64 {
     tx.commit().fire();
     7
