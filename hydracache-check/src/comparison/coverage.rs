@@ -45,7 +45,9 @@ impl Step {
         let may_be_sent_later = possible.iter().chain(&effects.tasks).any(|task| {
             task.sends_statement && effects.statements.iter().all(|own| !task.lines.contains(&own.line))
         });
+        let may_be_committed_later = possible.iter().chain(&effects.tasks).any(|task| task.commits);
         possible.iter().any(|task| cause.is_in(task))
+            || (may_be_committed_later && program.commits.opens(function))
             || (is_text && may_be_sent_later)
             || effects.completion.execution == Execution::ReturnsClosure
     }
@@ -58,7 +60,7 @@ impl Step {
         let may_outlast = completion.execution == Execution::Lazy
             || completion.has_worker_loop
             || self.may_be_in_task(program);
-        may_outlast && !is_borrowed
+        completion.execution == Execution::Stores || (may_outlast && !is_borrowed)
     }
 }
 
@@ -74,7 +76,8 @@ impl Cause {
 /// `None` if the statement at this line is always covered.
 ///
 /// With `needs_proof`, no caller covers a write that may outlast its function. Otherwise the attribute that
-/// the fix mode gives a caller for its own write would hide one that it has refused.
+/// the fix mode gives a caller for its own write would hide one that it has refused. Nor does an attribute
+/// count that a later edit may have put inside a transaction.
 pub(super) fn open_callers<'a>(
     program: &Program<'a>,
     write: FunctionId,
@@ -89,7 +92,12 @@ pub(super) fn open_callers<'a>(
         let mut own = program.effects[function].tasks.iter();
         let task = own.find(|task| cause.is_in(task) && !is_covered(function, Moment::InTask(task)));
         tasks.extend(task.map(|task| (function, task)));
-        let is_open = task.is_some() || !is_covered(function, Moment::Return);
+        // An entry point keeps its attribute, for the calls that are unknown.
+        let may_be_early = needs_proof
+            && program.commits.is_possibly_inside(function)
+            && !program.graph.entry_points.contains(&function);
+        let moment = if may_be_early { Moment::BeforeCommit } else { Moment::Return };
+        let is_open = task.is_some() || !is_covered(function, moment);
         if is_open && needs_proof && step.is_doubtful(program) {
             doubtful.insert(function);
         }

@@ -91,13 +91,16 @@ fn is_invalidated_by_hand(program: &Program, read: &Read) -> bool {
 fn may_cache_absence(program: &Program, id: FunctionId) -> bool {
     let read = &program.reads[&id];
     let caches_errors = read.site.settings().iter().any(|(name, _)| *name == "errors");
-    // `select exists(..)` and `select count(*)` always have a row.
+    let lookups: Vec<_> =
+        read.uses.iter().filter(|used| used.by_key && !is_joined_parent(program, read, used)).collect();
+    // `select exists(..)` and `select count(*)` always have a row. With an ORM, only the type shows them.
     let may_be_summary = read.site.value_type().is_none_or(|name| matches!(name, "bool" | "i64" | "u64"));
     let returns_its_row = matches!(program.source.functions[id].body.stmts.last(), Some(Stmt::Expr(last, None)) if needs_row(last));
     caches_errors
         || may_be_summary
         || !returns_its_row
-        || read.uses.iter().filter(|used| used.by_key && !is_joined_parent(program, read, used)).count() > 1
+        || lookups.len() > 1
+        || lookups.iter().any(|used| used.is_summarized)
         || program.reads.iter().any(|(&other, outer)| other != id && outer.follows.contains(&id))
 }
 

@@ -147,9 +147,8 @@ impl<'a> Comparison<'_, 'a> {
         }
         let concern = Concern::of(program, lookups, &rest, read)?;
         let open = coverage::open_callers(program, write, line, needs_proof, |function, moment| {
-            let functions =
-                if matches!(moment, Moment::BeforeCommit) { &open.borrowers } else { &open.functions };
-            !functions.contains(&function)
+            let is_borrower = matches!(moment, Moment::BeforeCommit) && open.borrowers.contains(&function);
+            (!is_borrower && !open.functions.contains(&function))
                 || concern.is_covered_by(program, function, moment)
                 || exceptions.allows(&Allowed::Write(function))
                 || exceptions.allows(&Allowed::Pair { write: function, read })

@@ -22,6 +22,8 @@ pub(crate) enum Obstacle {
     Lazy,
     /// It leaves the statement to a caller, which is unknown.
     NotRun,
+    /// It may keep a prepared statement, which any function may run.
+    Prepared,
     /// It has a transaction, and no known caller commits that.
     NotCommitted,
     Main,
@@ -55,7 +57,9 @@ pub(super) fn responsible(
         }
         let is_entry_point =
             program.graph.entry_points.contains(&function) || open.doubtful.contains(&function);
-        let is_last = open.tasks.contains_key(&function) || invalidates_at_commit(program, function);
+        let is_last = open.tasks.contains_key(&function)
+            || invalidates_at_commit(program, function)
+            || program.effects[function].completion.execution == Execution::Stores;
         let is_habit = follows_habit && !is_entry_point && callers_invalidate(program, function);
         let goes_up = !is_last && (is_habit || leaves_it_to_callers(program, function, pending));
         if !goes_up || is_entry_point {
@@ -110,7 +114,7 @@ fn only_prepares(program: &Program, function: FunctionId) -> bool {
                 own.signature.as_ref().is_some_and(|own| !matches!(own.output, syn::ReturnType::Default));
             has_result && !own.is_async() && !program.commits.runs_statements(function)
         }
-        Execution::Runs | Execution::Lazy => false,
+        Execution::Runs | Execution::Lazy | Execution::Stores => false,
     }
 }
 
@@ -126,6 +130,8 @@ fn obstacle(program: &Program, open: &Open, function: FunctionId, pending: Pendi
         Some(Obstacle::Cached)
     } else if own.name == "main" && own.owner.is_none() {
         Some(Obstacle::Main)
+    } else if execution == Execution::Stores {
+        Some(Obstacle::Prepared)
     } else if is_open && !invalidates_at_commit(program, function) {
         Some(Obstacle::NotCommitted)
     } else if matches!(execution, Execution::ByCaller | Execution::ReturnsClosure) {

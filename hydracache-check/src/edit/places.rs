@@ -8,11 +8,12 @@ use cargo_metadata::{DependencyKind, MetadataCommand};
 use proc_macro2::LineColumn;
 use syn::spanned::Spanned;
 use syn::visit::{self, Visit};
-use syn::{Signature, Visibility};
+use syn::{FnArg, Signature, Type, Visibility};
 
 use super::options::{accepts_tags, is_unconditional};
 use crate::program::Program;
-use crate::source::{FileId, FunctionId, read_text};
+use crate::queries::completion::Connection;
+use crate::source::{FileId, FunctionId, name_of, read_text};
 
 const LIBRARY: &str = "hydracache";
 
@@ -23,6 +24,8 @@ pub(crate) enum Unwritable {
     NoDependency,
     /// With an attribute, its callers might no longer compile.
     LocalError,
+    /// The attribute would not compile, because it knows a transaction only by the name of its type.
+    NamedLikeTransaction,
     /// A read whose other variant, for another `cfg`, is not linked and so was not compared.
     HasVariant,
     /// A read whose `tags` are not a list.
@@ -52,9 +55,19 @@ impl<'a> Places<'a> {
             Some(Unwritable::NoDependency)
         } else if self.program.effects[write].completion.has_local_error {
             Some(Unwritable::LocalError)
+        } else if self.has_namesake_of_transaction(write) {
+            Some(Unwritable::NamedLikeTransaction)
         } else {
             None
         }
+    }
+
+    fn has_namesake_of_transaction(&self, write: FunctionId) -> bool {
+        let mut inputs = self.program.source.functions[write].signature.iter().flat_map(|own| &own.inputs);
+        self.program.effects[write].completion.transaction.takes != Connection::Transaction
+            && inputs.any(
+                |input| matches!(input, FnArg::Typed(typed) if is_named_like_transaction(&typed.ty, false)),
+            )
     }
 
     pub(super) fn why_no_tags(&self, read: FunctionId) -> Option<Unwritable> {
@@ -121,6 +134,26 @@ impl<'a> Places<'a> {
             directories.find(|directory| directory.join("Cargo.toml").is_file()) == Some(package)
                 && source.cached_option(read, "crate").is_none()
         })
+    }
+}
+
+fn is_named_like_transaction(written: &Type, is_exclusive: bool) -> bool {
+    match written {
+        Type::Reference(reference) => {
+            is_named_like_transaction(&reference.elem, reference.mutability.is_some())
+        }
+        Type::Path(named) => named.path.segments.last().is_some_and(|last| match &*name_of(&last.ident) {
+            "Transaction" => is_exclusive || !last.arguments.is_none(),
+            name => matches!(
+                name,
+                "DatabaseTransaction"
+                    | "DbTransaction"
+                    | "MySqlTransaction"
+                    | "PgTransaction"
+                    | "SqliteTransaction"
+            ),
+        }),
+        _ => false,
     }
 }
 

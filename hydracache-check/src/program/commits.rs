@@ -95,7 +95,7 @@ impl<'a> Commits<'a> {
             Some(if self.returning.contains(&caller) { Lending::PassedOn } else { Lending::Own })
         } else if !takes_one || self.finishing.contains(&callee) {
             None
-        } else if self.part(caller).lent_to.contains(name) {
+        } else if self.part(caller).lent_to.contains(name) && self.holds_transaction(caller) {
             Some(Lending::Own)
         } else if self.part(caller).passed_to.contains(name) {
             Some(Lending::PassedOn)
@@ -118,7 +118,12 @@ impl<'a> Commits<'a> {
     }
 
     fn has_transaction(&self, id: FunctionId) -> bool {
-        self.part(id).takes == Connection::Transaction || self.opens(id) || self.closes(id)
+        self.holds_transaction(id) || self.closes(id)
+    }
+
+    /// A `commit` alone does not show that, because a search index or a queue has one too.
+    fn holds_transaction(&self, id: FunctionId) -> bool {
+        self.part(id).takes == Connection::Transaction || self.opens(id)
     }
 
     pub(crate) fn is_certainly_inside(&self, id: FunctionId) -> bool {
@@ -140,7 +145,8 @@ impl<'a> Commits<'a> {
         }
     }
 
-    fn opens(&self, id: FunctionId) -> bool {
+    /// Whether it begins a transaction, by itself or through a helper.
+    pub(crate) fn opens(&self, id: FunctionId) -> bool {
         let opens_for_caller = |callee: &FunctionId| {
             self.returning.contains(callee) || (self.part(*callee).begins && !self.closes(*callee))
         };

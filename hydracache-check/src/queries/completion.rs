@@ -13,7 +13,7 @@ pub(crate) struct Completion {
     pub(crate) possible_tasks: Vec<Task>,
     /// It has a worker's loop outside any task, so it may never return.
     pub(crate) has_worker_loop: bool,
-    /// It is `async`, and its error is a `Box<dyn Error>` without `Send`.
+    /// It is `async`, and its error has a `Box<dyn Error>` without `Send`.
     pub(crate) has_local_error: bool,
     /// It takes a closure or a future.
     pub(crate) takes_code: bool,
@@ -28,6 +28,8 @@ pub(crate) struct Task {
     pub(crate) has_invalidation: bool,
     /// It sends a statement, whose text may be outside its lines.
     pub(crate) sends_statement: bool,
+    /// It commits a transaction that was begun outside it.
+    pub(crate) commits: bool,
 }
 
 /// Whether a function runs its own statements.
@@ -40,6 +42,8 @@ pub(crate) enum Execution {
     /// It is a constant or an ORM's hook, or it returns a query.
     ByCaller,
     ReturnsClosure,
+    /// It prepares a statement, which its result or `self` may keep for any function to run.
+    Stores,
     /// It returns a future, a stream or an iterator, and is not `async`.
     Lazy,
 }

@@ -36,6 +36,8 @@ pub(crate) struct Use {
     pub(crate) by_key: bool,
     /// The outermost query filters on this table, so its rows decide which rows the result has.
     pub(crate) chooses_rows: bool,
+    /// It is in a subquery or an aggregate, so the query may have a row although this table has none.
+    pub(crate) is_summarized: bool,
     /// Only rows with these values matter to the result.
     pub(crate) bindings: Bindings,
 }

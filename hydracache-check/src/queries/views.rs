@@ -62,6 +62,7 @@ impl<'a> Views<'a> {
         let filters = columns_behind(&outer.filters, view, at);
         inner.chooses_rows |= outer.chooses_rows && !filters.is_empty();
         inner.filters.extend(filters);
+        inner.is_summarized |= outer.is_summarized;
         self.apply_renames(&mut inner);
         inner.by_key |= self.schema.key_of(&inner.table).is_some_and(|key| inner.selectors.contains(key));
         inner

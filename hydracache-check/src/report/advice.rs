@@ -51,6 +51,9 @@ impl Advice<'_> {
                     Unwritable::LocalError => {
                         "its future would not be `Send`. Return `Box<dyn Error + Send + Sync>`"
                     }
+                    Unwritable::NamedLikeTransaction => {
+                        "an argument's type is named like a transaction. Rename it, or add `at = \"always\"`"
+                    }
                     Unwritable::HasVariant => "it has a variant for another `cfg`, which needs tags too",
                     Unwritable::NoList => "its `tags` are not a list",
                 };
@@ -74,6 +77,7 @@ impl Advice<'_> {
             Obstacle::MayNotRun => format!("{name} has no call that is known to run a statement"),
             Obstacle::Lazy => format!("{name} returns a future or a stream, so it may return before the write"),
             Obstacle::NotRun => format!("{name} leaves the statement to its caller, which was not found"),
+            Obstacle::Prepared => format!("{name} may keep a prepared statement, and the check cannot see what runs it"),
             Obstacle::NotCommitted => format!("{name} has a transaction, and the caller that commits it was not found"),
             Obstacle::Main => format!("an attribute on {name} would invalidate only at the program's end"),
             Obstacle::Cached => format!("{name} is cached, so an attribute would also invalidate on each hit"),
@@ -151,6 +155,11 @@ impl Advice<'_> {
             }
             (Some(Obstacle::NotRun), _) => {
                 format!("add {plain} to each function that runs the statement of {name}")
+            }
+            (Some(Obstacle::Prepared), _) => {
+                format!(
+                    "prepare the statement in the function that runs it, and add {plain} to that function"
+                )
             }
             (Some(Obstacle::NotCommitted), _) => {
                 format!("add {plain} to the function that calls {name} and commits")

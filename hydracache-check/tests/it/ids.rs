@@ -98,6 +98,21 @@ fn the_function_that_commits_gets_its_own_argument() {
 }
 
 #[test]
+fn a_written_attribute_does_not_count_in_a_transaction_that_is_added_later() {
+    let cases = [
+        ("fn f(id: i64) { retract(id); }", ""),
+        (
+            r#"fn f(id: i64) { execute("begin"); retract(id); execute("commit"); }"#,
+            "f>remarks f>title f>titles",
+        ),
+    ];
+    assert_cases(&cases, |code| {
+        let project = Project::with_code(&format!("use programs::blog_fixed::*; {code}"));
+        pairs(program("blog_fixed").directory(project.path()))
+    });
+}
+
+#[test]
 fn a_write_that_must_move_gets_no_id() {
     let code = r#"fn f(id: i64) { spawn(async move { query("delete from remarks where article = ?").bind(id).execute(db) }); }"#;
     let report = failures(program("blog_fixed").directory(Project::with_code(code).path()));

@@ -10,6 +10,7 @@ mod exceptions;
 mod fixes;
 mod ids;
 mod layouts;
+mod lookups;
 mod orm;
 mod placement;
 mod programs;

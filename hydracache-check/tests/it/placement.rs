@@ -75,6 +75,40 @@ fn a_transaction_is_followed_through_helpers_and_sql() {
 }
 
 #[test]
+fn a_transaction_is_followed_into_a_type_with_any_name() {
+    const TYPES: &str = "struct Boats<'a>(&'a dyn Db); impl Boats<'_> { fn clear(&self) { WRITE; } }
+        fn inner(db: &Handle) { WRITE; }";
+    let cases = [
+        ("Boats::new(&tx).clear()", "f inner"),
+        ("Boats { 0: &tx }.clear()", "f inner"),
+        ("inner(&Handle::of(&tx))", "Boats::clear f"),
+        ("let db = tx.acquire().await?; inner(db)", "Boats::clear f"),
+        ("let boat = Boat::find(&tx).await?; inner(boat)", "Boats::clear inner"),
+    ];
+    assert_cases(&cases, |call| {
+        places(&format!("{TYPES} async fn f() {{ let tx = db.begin(); {call}; tx.commit(); }}"))
+    });
+}
+
+#[test]
+fn a_function_that_keeps_a_prepared_statement_is_refused() {
+    const BOATS: &str = r#"struct Boats { clear: Statement }
+        fn open(db: &Client) -> Boats { db.execute("set x = 1"); Boats { clear: db.prepare("delete from boats") } }"#;
+    assert_contains(
+        &report_of(BOATS),
+        "cannot see what runs it\n  fix: prepare the statement in the function",
+    );
+    assert_eq!(
+        places(&format!("{BOATS} fn f() {{ let tx = db.begin(); open(&tx); tx.commit(); }}")),
+        "open?"
+    );
+    let method = r#"struct Boats(Option<Statement>); impl Boats {
+        fn start(&mut self) { db.execute("set x = 1"); self.0 = Some(db.prepare("delete from boats")); } }"#;
+    assert_eq!(places(method), "Boats::start?");
+    assert_eq!(places(r#"fn f(db: &Client) { db.prepare("delete from boats").execute([]); }"#), "f");
+}
+
+#[test]
 fn a_function_that_finishes_its_closure_gets_the_attribute() {
     let cases = [
         "async fn f() { web::block(move || WRITE).await; }",
@@ -85,6 +119,9 @@ fn a_function_that_finishes_its_closure_gets_the_attribute() {
         "async fn f() { tokio::join!(async { WRITE.await }, other()); }",
         "async fn f() { WRITE.await;\n spawn(async { loop { jobs.recv().await; } }); }",
         "async fn f() -> Result<(), Box<dyn std::error::Error + Send + Sync>> { WRITE.await }",
+        "enum Failure { Other(Box<dyn std::error::Error + Send>) } async fn f() -> Result<(), Failure> { WRITE.await }",
+        "async fn f() { let write = WRITE; timeout(limit, write).await; }",
+        "async fn f() { try_join_all(ids.iter().map(|id| WRITE)).await; }",
         "fn f() { let write = |id| WRITE; write(1); }",
         "fn f() { ids.iter().try_for_each(|id| WRITE); }",
         "async fn again(job: impl Fn() -> BoxFuture) { job().await; } async fn f() { again(|| Box::pin(async { WRITE.await })).await; }",
@@ -113,11 +150,29 @@ fn a_function_that_may_return_before_its_write_is_refused() {
         "async fn f() { WRITE.await;\n loop { jobs.recv().await; } }",
         "type Outcome = Result<(), Box<dyn std::error::Error>>; async fn f() -> Outcome { WRITE.await }",
         "fn f() { for job in rx { WRITE; } }",
+        "fn f() { tasks.spawn(WRITE); }",
+        "async fn f() { let write = WRITE;\n tokio::spawn(write); }",
+        "async fn f() -> impl Stream { WRITE }",
+        "async fn f() { let tx = db.begin(); WRITE.await;\n spawn(async move { tx.commit().await }); }",
+        "enum Failure { Other(Box<dyn std::error::Error>) } async fn f() -> Result<(), Failure> { WRITE.await }",
         r#"fn f(&mut self) { self.pending.push_front("delete from boats"); }"#,
         r#"fn f() -> String { format!("delete from boats where id = {}", 1) }"#,
         "#[cached] fn f() { WRITE; }",
     ];
     assert_cases(&cases.map(|code| (code, "f?")), places);
+}
+
+#[test]
+fn a_payment_that_the_attribute_would_take_for_a_transaction_is_refused() {
+    for code in [
+        "struct Transaction; fn f(payment: &mut Transaction) { WRITE; }",
+        "struct DbTransaction; fn f(payment: &DbTransaction) { WRITE; }",
+    ] {
+        assert_contains(
+            &report_of(code),
+            "cannot change `f`: an argument's type is named like a transaction",
+        );
+    }
 }
 
 #[test]
@@ -177,6 +232,7 @@ fn an_attribute_by_hand_does_not_count_before_the_commit() {
         ),
         ("fn f() { let tx = claim(pool, 1); tx.commit(); }", "f>level"),
         ("fn f() { let tx = db.begin(); tx.commit(); fill(connection, 1); }", ""),
+        ("fn f(app: &mut App) { fill(&mut app.connection, 1); app.search_index.commit(); }", ""),
         ("fn f() { let tx = db.begin(); fill(other_connection, 1); tx.commit(); }", ""),
         ("fn f() { let tx = db.begin(); drain(&mut tx, list, 1); tx.commit(); }", ""),
         (
@@ -206,6 +262,9 @@ fn an_attribute_by_hand_does_not_cover_a_closure_that_outlives_it() {
     let cases = [
         (r#"fn f() { app.route("/", post(|| async { WRITE })); }"#, "f>level"),
         ("fn later(job: impl Future) { spawn(job); } fn f() { later(async { WRITE }); }", "f>level"),
+        ("fn f() { thread::scope(|scope| { scope.spawn(|| WRITE); }); }", ""),
+        ("fn f() { tasks.spawn(async { WRITE }); block_on(tasks.join_all()); }", ""),
+        ("fn f() { Handle::current().spawn(async { WRITE }); }", "f>level"),
         ("fn f() { backoff::retry_notify(policy, || WRITE, log); }", ""),
     ];
     assert_cases(&cases, |code| {

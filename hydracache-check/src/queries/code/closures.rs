@@ -1,4 +1,4 @@
-//! Decides whether a closure or an `async` block has finished when its function returns.
+//! Decides whether a closure, an `async` block or a query of sqlx has finished when its function returns.
 //!
 //! The walk goes backwards through a body, so at each `let` it already knows what happens to the variable.
 
@@ -9,6 +9,7 @@ use proc_macro2::LineColumn;
 use syn::visit::{self, Visit};
 use syn::{Block, Expr, ExprCall, ExprMethodCall, Pat, ReturnType, Stmt};
 
+use super::bindings::is_future_of_sqlx;
 use super::scope::{Scope, has_type};
 use super::tasks::{Runner, is_closure_type, is_future_type, runner_named};
 use super::transactions::variable_of;
@@ -20,6 +21,8 @@ pub(super) enum Fate {
     /// It is called or awaited.
     Finishes,
     Unknown,
+    /// It runs in a task of a `JoinSet` or a scope, which the function may wait for.
+    Spawned,
     /// The value of a statement, such as the handle of a task.
     Dropped,
     Returned,
@@ -27,11 +30,17 @@ pub(super) enum Fate {
     Outlives,
 }
 
+impl Fate {
+    fn is_apart(self) -> bool {
+        matches!(self, Self::Spawned | Self::Outlives)
+    }
+}
+
 /// What each function does with the closures and futures that it takes. `None` for any other parameter.
 #[derive(Default)]
 pub(super) struct Parameters(RefCell<HashMap<FunctionId, Vec<Option<Fate>>>>);
 
-/// The closures and `async` blocks of one body that may not finish, by their first token.
+/// The closures and `async` blocks of one body that may not finish, by the position of one of their tokens.
 pub(super) struct Closures<'a> {
     parameters: &'a Parameters,
     /// Most bodies have no closure, and need no walk.
@@ -170,7 +179,7 @@ impl<'a> Walk<'a> {
         let is_async_closure = matches!(expr, Expr::Closure(closure) if closure.asyncness.is_some());
         let fate = match (if is_async_closure { fate.max(result) } else { fate }, expr) {
             (Fate::Returned, Expr::Closure(_)) if self.is_returned_inside_a_value() => Fate::Outlives,
-            (Fate::Returned | Fate::Dropped, _) => Fate::Unknown,
+            (Fate::Returned | Fate::Dropped | Fate::Spawned, _) => Fate::Unknown,
             (other, _) => other,
         };
         if fate != Fate::Finishes {
@@ -197,7 +206,7 @@ impl<'a> Walk<'a> {
             return call.args.iter().for_each(|argument| self.value(argument, Fate::Unknown));
         };
         // The variable may be a closure that only returns a future.
-        self.value(&call.func, if fate == Fate::Outlives { fate } else { Fate::Finishes });
+        self.value(&call.func, if fate.is_apart() { fate } else { Fate::Finishes });
         let callees = self.scope.functions_at(&words(&callee.path), Some(call.args.len()));
         let runner = runner_named(&last_word(&callee.path), call.args.len());
         for (position, argument) in call.args.iter().enumerate() {
@@ -206,6 +215,10 @@ impl<'a> Walk<'a> {
     }
 
     fn method_call(&mut self, call: &ExprMethodCall, fate: Fate) {
+        let is_pending = fate.is_apart() || (fate != Fate::Finishes && self.scope.function.is_async());
+        if is_pending && is_future_of_sqlx(call) {
+            self.unfinished.insert(call.method.span().start(), Fate::Unknown);
+        }
         let name = name_of(&call.method);
         if let ("push" | "push_back" | "insert", Expr::Path(list)) = (&*name, &*call.receiver) {
             let of_list = self.uses.get(&last_word(&list.path)).copied().unwrap_or(Fate::Unknown);
@@ -214,6 +227,7 @@ impl<'a> Walk<'a> {
         let callees = self.scope.index.methods(&name, call.args.len() + 1);
         let runner = match &*call.receiver {
             receiver if name == "run" && builds_transaction(receiver) => Runner::Calls,
+            Expr::Path(_) if name.starts_with("spawn") => Runner::SpawnsInGroup,
             _ => runner_named(&name, call.args.len()),
         };
         for (position, argument) in call.args.iter().enumerate() {
@@ -230,7 +244,7 @@ impl<'a> Walk<'a> {
     /// `own` is what the program's function does with the argument, and `of_call` the fate of its result.
     fn argument(&mut self, argument: &Expr, own: Option<Fate>, runner: Runner, of_call: Fate) {
         let if_awaited = if of_call == Fate::Finishes { Fate::Finishes } else { Fate::Unknown };
-        let unless_spawned = if of_call == Fate::Outlives { Fate::Unknown } else { Fate::Finishes };
+        let unless_spawned = if of_call.is_apart() { Fate::Unknown } else { Fate::Finishes };
         let (fate, result) = match (own, runner) {
             (Some(Fate::Finishes), _) => (unless_spawned, Fate::Finishes),
             (Some(fate), _) => (fate, Fate::Finishes),
@@ -238,7 +252,10 @@ impl<'a> Walk<'a> {
             (None, Runner::Calls) => (unless_spawned, if_awaited),
             (None, Runner::Blocks) => (Fate::Finishes, Fate::Finishes),
             (None, Runner::Spawns) if of_call == Fate::Dropped => (Fate::Outlives, Fate::Finishes),
-            (None, Runner::Spawns | Runner::RunsIfAwaited) => (if_awaited, Fate::Finishes),
+            (None, Runner::SpawnsInGroup) if of_call != Fate::Finishes => (Fate::Spawned, Fate::Finishes),
+            (None, Runner::Spawns | Runner::SpawnsInGroup | Runner::RunsIfAwaited) => {
+                (if_awaited, Fate::Finishes)
+            }
             (None, Runner::Routes) if matches!(argument, Expr::Closure(_)) => {
                 (Fate::Outlives, Fate::Finishes)
             }
@@ -290,6 +307,7 @@ fn start_of(expr: &Expr) -> Option<LineColumn> {
     match expr {
         Expr::Closure(closure) => Some(closure.inputs_begin.span.start()),
         Expr::Async(future) => Some(future.async_token.span.start()),
+        Expr::MethodCall(call) if is_future_of_sqlx(call) => Some(call.method.span().start()),
         _ => None,
     }
 }

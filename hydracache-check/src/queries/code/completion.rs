@@ -1,9 +1,10 @@
 //! Collects what tells whether a function's writes are committed when it returns.
 
 use super::closures::{Parameters, is_code};
-use super::connections::Connections;
+use super::connections::{Connections, foreign_names};
+use super::fields::Fields;
 use super::scope::{Scope, Types, has_type};
-use super::tasks::{is_closure_type, is_future_type, may_run_statements};
+use super::tasks::{is_closure_type, is_future_type, may_run_statements, prepares_statement};
 use super::transactions;
 use crate::queries::completion::{Completion, Execution};
 use crate::source::ItemPath;
@@ -12,6 +13,8 @@ use crate::source::ItemPath;
 #[derive(Default)]
 pub(super) struct Known {
     connections: Connections,
+    local_errors: Fields<bool>,
+    prepared_statements: Fields<bool>,
     pub(super) parameters: Parameters,
 }
 
@@ -20,15 +23,16 @@ pub(super) fn read(scope: &Scope, known: &Known) -> Completion {
     let returned = scope.returned_types();
     Completion {
         transaction: transactions::read(scope, &returned, &known.connections),
-        execution: execution(scope, &returned),
+        execution: execution(scope, &returned, known),
         possible_tasks: Vec::new(),
         has_worker_loop: false,
-        has_local_error: has_local_error(scope, &returned),
+        has_local_error: scope.function.is_async()
+            && known.local_errors.search(scope, &returned, is_local_error),
         takes_code: scope.variables.iter().any(|parameter| has_type(&parameter.types, is_code)),
     }
 }
 
-fn execution(scope: &Scope, returned: &Types) -> Execution {
+fn execution(scope: &Scope, returned: &Types, known: &Known) -> Execution {
     let function = scope.function;
     let takes_builder =
         scope.variables.iter().any(|parameter| has_type(&parameter.types, |name| name == "QueryBuilder"));
@@ -36,6 +40,8 @@ fn execution(scope: &Scope, returned: &Types) -> Execution {
         Execution::ByCaller
     } else if has_type(returned, is_closure_type) {
         Execution::ReturnsClosure
+    } else if keeps_statement(scope, returned, known) {
+        Execution::Stores
     } else if !function.is_async() && has_type(returned, is_query_type) {
         Execution::ByCaller
     } else if !function.is_async() && has_type(returned, is_lazy_type) {
@@ -47,10 +53,22 @@ fn execution(scope: &Scope, returned: &Types) -> Execution {
     }
 }
 
+/// As a constructor does that prepares the statements of a repository.
+fn keeps_statement(scope: &Scope, returned: &Types, known: &Known) -> bool {
+    let is_statement = |scope: &Scope, types: &Types| {
+        let fits = |name: &str| name.ends_with("Statement");
+        has_type(types, fits) && foreign_names(scope, types).any(fits)
+    };
+    let receiver = scope.variables.first().filter(|first| first.name == "self");
+    let mut holders = [returned].into_iter().chain(receiver.map(|receiver| &receiver.types));
+    holders.any(|types| known.prepared_statements.search(scope, types, is_statement))
+        && prepares_statement(scope.function)
+}
+
 /// An attribute holds the error across an `await`, so the function's future would no longer be `Send`.
-fn has_local_error(scope: &Scope, returned: &Types) -> bool {
+fn is_local_error(_: &Scope, types: &Types) -> bool {
     let is_trait = |path: &ItemPath| matches!(&path[..], [first, module, name] if (first == "std" || first == "core") && module == "error" && name == "Error");
-    scope.function.is_async() && returned.iter().any(is_trait) && !has_type(returned, |name| name == "Send")
+    types.iter().any(is_trait) && !has_type(types, |name| name == "Send")
 }
 
 fn is_lazy_type(name: &str) -> bool {

@@ -1,17 +1,14 @@
 //! Finds the connections and transactions in a function's signature.
 
-use std::cell::RefCell;
-use std::collections::{HashMap, HashSet};
-
 use syn::Item;
 
+use super::fields::Fields;
 use super::scope::{Scope, Types, Variable, has_type};
 use crate::queries::completion::Connection;
-use crate::source::ItemPath;
 
-/// What each of the program's types contains. Most functions take the same few types.
+/// What each of the program's types contains.
 #[derive(Default)]
-pub(super) struct Connections(RefCell<HashMap<ItemPath, Connection>>);
+pub(super) struct Connections(Fields<Connection>);
 
 impl Connections {
     pub(super) fn of_parameter(&self, scope: &Scope, parameter: &Variable) -> Connection {
@@ -25,40 +22,8 @@ impl Connections {
     }
 
     pub(super) fn in_types(&self, scope: &Scope, types: &Types) -> Connection {
-        let own = types.iter().filter(|path| path.len() > 1 && scope.index.types.contains_key(*path));
-        own.map(|path| self.in_own_type(scope, path)).fold(in_foreign_types(scope, types), Ord::max)
+        self.0.search(scope, types, in_foreign_types)
     }
-
-    fn in_own_type(&self, scope: &Scope, start: &ItemPath) -> Connection {
-        if let Some(&known) = self.0.borrow().get(start) {
-            return known;
-        }
-        let mut found = Connection::None;
-        let mut seen = HashSet::new();
-        let mut waiting = vec![start.clone()];
-        while let Some(path) = waiting.pop() {
-            if let Some(&known) = self.0.borrow().get(&path) {
-                found = found.max(known);
-            } else if seen.insert(path.clone()) {
-                for types in types_of_fields(scope, &path) {
-                    found = found.max(in_foreign_types(scope, &types));
-                    waiting.extend(types);
-                }
-            }
-        }
-        self.0.borrow_mut().insert(start.clone(), found);
-        found
-    }
-}
-
-fn types_of_fields(scope: &Scope, path: &ItemPath) -> Vec<Types> {
-    let Some(&(module, item)) = scope.index.types.get(path) else { return Vec::new() };
-    let fields: Vec<_> = match item {
-        Item::Struct(declared) => declared.fields.iter().collect(),
-        Item::Enum(declared) => declared.variants.iter().flat_map(|variant| &variant.fields).collect(),
-        _ => Vec::new(),
-    };
-    fields.iter().map(|field| scope.types_in(module, &field.ty)).collect()
 }
 
 fn in_foreign_types(scope: &Scope, types: &Types) -> Connection {
@@ -71,7 +36,7 @@ fn in_foreign_types(scope: &Scope, types: &Types) -> Connection {
 
 /// Leaves out the program's own types, such as a payment that is called `Transaction`. A glob import also
 /// gives foreign guesses for such a name.
-fn foreign_names<'t>(scope: &Scope, types: &'t Types) -> impl Iterator<Item = &'t str> {
+pub(super) fn foreign_names<'t>(scope: &Scope, types: &'t Types) -> impl Iterator<Item = &'t str> {
     let mut own = Vec::new();
     for path in types {
         match scope.index.types.get(path) {

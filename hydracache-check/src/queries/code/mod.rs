@@ -11,19 +11,22 @@
 //! | `strings.rs` | collects a body's strings, and joins the pieces of a builder |
 //! | `bindings/` | which argument is bound to which parameter |
 //! | `manual.rs` | what a manual invalidation covers |
-//! | `connections.rs`, `transactions.rs` | who has a transaction, and who commits it |
+//! | `fields.rs` | what the program's types contain |
+//! | `connections.rs`, `borrows.rs`, `transactions.rs` | who has a transaction, and who commits it |
 //! | `tasks.rs`, `closures.rs` | which code runs apart from its function |
 //! | `completion.rs` | whether a function runs its statements |
 //! | `body/` | walks a body, and asks the others |
 
 mod bindings;
 mod body;
+mod borrows;
 mod calls;
 mod choices;
 mod closures;
 mod completion;
 mod connections;
 mod expressions;
+mod fields;
 mod index;
 mod manual;
 mod picks;

@@ -128,6 +128,17 @@ pub(super) fn may_run_statements(function: &Function) -> bool {
     search.is_found
 }
 
+pub(super) fn prepares_statement(function: &Function) -> bool {
+    let mut search = CallSearch { fits: &|name| name.starts_with("prepare"), is_found: false };
+    search.visit_block(&function.body);
+    search.is_found
+}
+
+/// Whether it commits a transaction that was begun outside it.
+pub(super) fn commits_outer_transaction(expr: &Expr) -> bool {
+    has_call(expr, |name| name == "commit") && !has_call(expr, begins_transaction)
+}
+
 fn has_call(expr: &Expr, fits: impl Fn(&str) -> bool) -> bool {
     let mut search = CallSearch { fits: &fits, is_found: false };
     search.visit_expr(expr);
@@ -177,6 +188,8 @@ pub(super) enum Runner {
     Blocks,
     RunsIfAwaited,
     Spawns,
+    /// Spawns it on a variable, such as a `JoinSet`.
+    SpawnsInGroup,
     /// Stores it as the handler of a route.
     Routes,
     Unknown,

@@ -4,6 +4,7 @@ use syn::punctuated::Punctuated;
 use syn::visit::{self, Visit};
 use syn::{Expr, ExprClosure, Pat, Token};
 
+use super::borrows::variables_in;
 use super::connections::{Connections, is_of_db_cache};
 use super::scope::{Scope, Types};
 use crate::queries::completion::{Connection, DbCacheTransaction, Transaction};
@@ -64,7 +65,7 @@ struct Walk {
 
 impl Walk {
     fn add_call(&mut self, name: &str, receiver: Option<&Expr>, arguments: &Arguments) {
-        for variable in receiver.into_iter().chain(arguments).filter_map(variable_in) {
+        for variable in receiver.into_iter().chain(arguments).flat_map(variables_in) {
             if self.taken.contains(&variable) {
                 self.found.passed_to.insert(name.to_owned());
             }
@@ -73,7 +74,7 @@ impl Walk {
         self.found.acquires |= name == "acquire";
         if matches!(name, "commit" | "commit_transaction") {
             self.found.commits = true;
-            self.lend(receiver.or(arguments.first()).and_then(variable_in), 0);
+            self.lend(receiver.or(arguments.first()).map(variables_in).unwrap_or_default(), 0);
         }
         if name.starts_with("exec")
             || matches!(
@@ -128,9 +129,9 @@ impl Walk {
         self.found.of_db_cache = Some(DbCacheTransaction::Begun(variable));
     }
 
-    /// Records the calls from `start` on that got this variable, or one that wraps it.
-    fn lend(&mut self, variable: Option<String>, start: usize) {
-        let mut holders = Names::from_iter(variable);
+    /// Records the calls from `start` on that got one of these variables, or one that wraps them.
+    fn lend(&mut self, variables: impl IntoIterator<Item = String>, start: usize) {
+        let mut holders = Names::from_iter(variables);
         for (outer, inner) in &self.wrappers {
             if holders.contains(inner) {
                 holders.insert(outer.clone());
@@ -166,12 +167,12 @@ impl Walk {
 
     fn add_wrapper(&mut self, outer: &str, value: &Expr) {
         let parts: Vec<_> = match value {
-            Expr::Struct(built) => built.fields.iter().map(|field| &field.expr).collect(),
             Expr::Call(call) => call.args.iter().collect(),
-            Expr::Reference(_) | Expr::Path(_) => vec![value],
-            _ => Vec::new(),
+            // Such a copy is often just an id.
+            Expr::Field(_) => Vec::new(),
+            _ => vec![value],
         };
-        for inner in parts.into_iter().filter_map(variable_in) {
+        for inner in parts.into_iter().flat_map(variables_in) {
             if self.taken.contains(&inner) {
                 self.taken.insert(outer.to_owned());
             }
@@ -238,19 +239,6 @@ pub(super) fn variable_of(pattern: &Pat) -> Option<String> {
     match pattern {
         Pat::Ident(variable) => Some(name_of(&variable.ident)),
         Pat::Type(typed) => variable_of(&typed.pat),
-        _ => None,
-    }
-}
-
-/// The variable that an expression such as `&mut *work.tx` or `tx.as_mut()` borrows from.
-fn variable_in(expr: &Expr) -> Option<String> {
-    match expr {
-        Expr::Path(path) => path.path.get_ident().map(name_of),
-        Expr::Reference(inner) => variable_in(&inner.expr),
-        Expr::Unary(inner) => variable_in(&inner.expr),
-        Expr::Paren(inner) => variable_in(&inner.expr),
-        Expr::Field(field) => variable_in(&field.base),
-        Expr::MethodCall(call) if call.args.is_empty() => variable_in(&call.receiver),
         _ => None,
     }
 }

@@ -8,6 +8,11 @@ use sqlparser::ast::{
 
 use super::{lower, qualifier, unqualified};
 
+/// Those that are not named like `array_agg`.
+const AGGREGATES: &str = "avg bit_and bit_or bit_xor bool_and bool_or count every group_concat json_group_array \
+    json_group_object jsonb_group_array jsonb_group_object max median min std stddev stddev_pop stddev_samp sum \
+    total var_pop var_samp variance";
+
 #[derive(Clone)]
 pub(super) struct Column {
     /// The table or alias before the dot.
@@ -48,6 +53,12 @@ pub(super) fn columns_in(condition: &Expr) -> Vec<Column> {
         ControlFlow::<()>::Continue(())
     });
     columns
+}
+
+pub(super) fn is_aggregate(expr: &Expr) -> bool {
+    let Expr::Function(function) = expr else { return false };
+    let name = unqualified(&function.name);
+    name.ends_with("agg") || AGGREGATES.split(' ').any(|aggregate| aggregate == name)
 }
 
 /// The parts that `AND` joins.

@@ -119,7 +119,8 @@ impl Walk<'_> {
         }
         let chooses_rows = self.scopes.first().is_some_and(|outermost| outermost.is_in_condition);
         let at = self.reading.statement.uses.len();
-        self.reading.statement.uses.push(Use { table, chooses_rows, ..Use::default() });
+        let is_summarized = self.scopes.len() > 1;
+        self.reading.statement.uses.push(Use { table, chooses_rows, is_summarized, ..Use::default() });
         self.reading.factors.push((ptr::from_ref(factor), at));
         self.scopes.last_mut()?.tables.push((alias, at));
         Some(at)
@@ -274,6 +275,11 @@ impl Visitor for Walk<'_> {
         self.mark_condition(expr, true);
         for column in conditions::own_columns(expr) {
             self.add_column(&column);
+        }
+        if conditions::is_aggregate(expr) {
+            for (_, at) in self.scopes.last().into_iter().flat_map(|scope| &scope.tables) {
+                self.reading.statement.uses[*at].is_summarized = true;
+            }
         }
         // `to_json(u)` and `json_agg(u.*)` use the whole row.
         match expr {

@@ -49,6 +49,7 @@ fn a_value_that_may_be_another_has_no_binding() {
         "let mut x = a; x += 1; RUN(x)",
         "let a = a + 1; RUN(a)",
         "let a; a = 7; RUN(a)",
+        "#[cfg(unix)] let a = b; RUN(a)",
         "let (.., a) = (a, b, 7); RUN(a)",
         "for a in all { RUN(a) }",
         "for x in maybe { RUN(x) }",

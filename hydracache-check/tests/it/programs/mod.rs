@@ -14,6 +14,7 @@ mod early;
 mod forum;
 mod harbour;
 pub(crate) mod harbour_fixed;
+mod lookups;
 mod nested;
 mod ovens;
 mod shelf;

@@ -61,6 +61,14 @@ pub(super) fn sqlx_name(start: &Expr) -> Option<String> {
     QUERIES.contains(&&*name).then_some(name)
 }
 
+/// Whether it is a call such as `query(..).execute(db)`, which does nothing until it is awaited.
+pub(in crate::queries::code) fn is_future_of_sqlx(call: &ExprMethodCall) -> bool {
+    const RUNS: [&str; 5] = ["execute", "fetch", "fetch_all", "fetch_one", "fetch_optional"];
+    call.args.len() == 1
+        && RUNS.iter().any(|name| call.method == name)
+        && sqlx_name(start_of(&call.receiver)).is_some()
+}
+
 /// The parameters of a query. sqlx may get further ones later, which does not move these.
 pub(super) fn parameters_of(query: &Expr) -> Vec<Cow<'_, Expr>> {
     match query {

@@ -227,11 +227,16 @@ impl Visit<'_> for Body<'_> {
         match statement {
             Stmt::Expr(expr, Some(_)) => self.visit_used(expr, Usage::Consumed),
             Stmt::Local(syn::Local { pat, init: None, .. }) => self.scope.declare(pat, &Types::new()),
-            Stmt::Local(syn::Local { pat, init: Some(init), .. }) => {
+            Stmt::Local(syn::Local { attrs, pat, init: Some(init), .. }) => {
                 if let Some((_, otherwise)) = &init.diverge {
                     self.visit_expr(otherwise);
                 }
+                let first = self.scope.variables.len();
                 self.visit_let(pat, &init.expr);
+                // With another `cfg`, the name means an earlier variable.
+                if attrs.iter().any(|attribute| attribute.path().is_ident("cfg")) {
+                    self.scope.variables[first..].iter_mut().for_each(|variable| variable.value = None);
+                }
             }
             _ => visit::visit_stmt(self, statement),
         }

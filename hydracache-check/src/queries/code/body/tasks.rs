@@ -8,7 +8,9 @@ use syn::spanned::Spanned;
 use super::Body;
 use crate::queries::code::calls::Usage;
 use crate::queries::code::closures::Fate;
-use crate::queries::code::tasks::{is_worker_loop, may_be_worker_loop, sends_statement};
+use crate::queries::code::tasks::{
+    commits_outer_transaction, is_worker_loop, may_be_worker_loop, sends_statement,
+};
 use crate::queries::completion::{Connection, Task};
 
 impl Body<'_> {
@@ -16,7 +18,8 @@ impl Body<'_> {
         // A loop inside a transaction changes nothing before the commit.
         let is_in_transaction =
             self.has_begun || self.effects.completion.transaction.takes == Connection::Transaction;
-        let fate = self.closures.fate_of(expr, &self.scope);
+        let is_awaited = matches!(usage, Usage::Awaited);
+        let fate = if is_awaited { Fate::Finishes } else { self.closures.fate_of(expr, &self.scope) };
         if self.scope.detaches(expr, matches!(usage, Usage::Consumed)) || fate == Fate::Outlives {
             self.visit_task(expr);
         } else if !is_in_transaction && is_worker_loop(expr) {
@@ -47,6 +50,7 @@ impl Body<'_> {
             callees: self.effects.callees.clone(),
             has_invalidation: self.effects.invalidations.len() > invalidations,
             sends_statement: sends_statement(expr),
+            commits: commits_outer_transaction(expr),
         };
         self.effects.callees.extend(outside);
         task

@@ -69,6 +69,7 @@ impl Findings {
             bindings: Bindings::new(),
             table: table.name.clone(),
             chooses_rows: !filters.is_empty(),
+            is_summarized: false,
             columns,
             filters,
             by_key: part.by_key,

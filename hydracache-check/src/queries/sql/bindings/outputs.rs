@@ -11,11 +11,6 @@ use super::relations::{Place, Relation, place_in};
 use crate::queries::sql::{Reading, conditions, lower, unqualified};
 use crate::schema::Schema;
 
-/// The aggregates of SQLite and MySQL. Only these databases allow a plain column next to one.
-const AGGREGATES: &str = "avg bit_and bit_or bit_xor count group_concat json_arrayagg json_group_array \
-    json_group_object json_objectagg jsonb_group_array jsonb_group_object max median min std stddev stddev_pop \
-    stddev_samp string_agg sum total var_pop var_samp variance";
-
 /// The name of each such column, and its place.
 pub(super) fn of(view: &CreateView, reading: &Reading, schema: &Schema) -> Vec<(String, Place)> {
     let SetExpr::Select(select) = &*view.query.body else { return Vec::new() };
@@ -124,8 +119,7 @@ impl Visitor for Functions {
 
     fn pre_visit_expr(&mut self, expr: &Expr) -> ControlFlow<()> {
         let (Expr::Function(function), 0) = (expr, self.depth) else { return Continue(()) };
-        let name = unqualified(&function.name);
-        let is_aggregate = AGGREGATES.split(' ').any(|aggregate| aggregate == name);
+        let is_aggregate = conditions::is_aggregate(expr);
         if function.over.is_some() || (is_aggregate && !self.is_grouped) { Break(()) } else { Continue(()) }
     }
 }
