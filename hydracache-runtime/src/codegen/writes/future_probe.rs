@@ -91,7 +91,7 @@ boxed_future!();
 boxed_future!(Send);
 boxed_future!(Send Sync);
 
-/// A [`BoxedFuture`].
+/// A `BoxedFuture`.
 pub trait IsBoxedFuture<R>: Sized {
     /// The wrapper that acts.
     fn __wrapper(self) -> BoxAgain<R> {
