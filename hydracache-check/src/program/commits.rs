@@ -26,6 +26,8 @@ pub(crate) struct Commits<'a> {
     returning: BTreeSet<FunctionId>,
     /// The functions that commit for their caller, or around its closure.
     finishing: BTreeSet<FunctionId>,
+    /// The functions that use a parameter of an unknown type as a connection. It may be a layer's transaction.
+    with_handle: BTreeSet<FunctionId>,
     certainly_inside: BTreeSet<FunctionId>,
     possibly_inside: BTreeSet<FunctionId>,
     /// The functions that send statements, by themselves or through callees.
@@ -42,6 +44,13 @@ impl<'a> Commits<'a> {
             |id: FunctionId| effects[id].completion.takes_code || part(id).takes != Connection::None;
         let finishes =
             |id: FunctionId| part(id).commits && (!part(id).begins || effects[id].completion.takes_code);
+        let lends_handle = |id: FunctionId| {
+            part(id).handles_lent_to.iter().any(|(name, position)| {
+                effects[id].callees.iter().any(|&callee| {
+                    source.functions[callee].name == *name && part(callee).connections_at.contains(position)
+                })
+            })
+        };
         let mut commits = Self {
             source,
             effects,
@@ -51,6 +60,7 @@ impl<'a> Commits<'a> {
             finishing: reachable(all().filter(|&id| finishes(id)), |id| {
                 callers(id).filter(|&caller| !part(caller).begins && takes_work(caller))
             }),
+            with_handle: all().filter(|&id| part(id).runs_on_handle || lends_handle(id)).collect(),
             certainly_inside: BTreeSet::new(),
             possibly_inside: BTreeSet::new(),
             running: reachable(
@@ -118,7 +128,7 @@ impl<'a> Commits<'a> {
     }
 
     fn has_transaction(&self, id: FunctionId) -> bool {
-        self.holds_transaction(id) || self.closes(id)
+        self.holds_transaction(id) || self.closes(id) || self.with_handle.contains(&id)
     }
 
     /// A `commit` alone does not show that, because a search index or a queue has one too.
@@ -141,7 +151,8 @@ impl<'a> Commits<'a> {
             // What it begins on a transaction is only a savepoint.
             part.begins || !self.closes(id)
         } else {
-            self.returning.contains(&id) || (self.opens(id) && !self.closes(id))
+            let may_have_one = self.opens(id) || self.with_handle.contains(&id);
+            self.returning.contains(&id) || (may_have_one && !self.closes(id))
         }
     }
 

@@ -63,6 +63,12 @@ pub(crate) struct Transaction {
     pub(crate) lent_to: BTreeSet<String>,
     /// The names of the calls that get the connection which it takes.
     pub(crate) passed_to: BTreeSet<String>,
+    /// The positions of the parameters that have a connection.
+    pub(crate) connections_at: BTreeSet<usize>,
+    /// It runs a query on a `&mut` of a parameter whose type is not known as a connection.
+    pub(crate) runs_on_handle: bool,
+    /// The name of each call that gets such a `&mut`, and the position of that argument.
+    pub(crate) handles_lent_to: BTreeSet<(String, usize)>,
     /// It mentions `CommitHook`, with which a blocking write invalidates at Diesel's commit.
     pub(crate) installs_hook: bool,
 }

@@ -20,6 +20,8 @@ fn a_message_is_no_table_and_no_trigger() {
         r#"help("Create a trigger that executes the job")"#,
         r#"Error("failed to create trigger: can't begin a transaction")"#,
         r#"Error("call init() first")"#,
+        r#"Error(format!("call connect() failed: {error}"))"#,
+        r#"Error(format!("call load({id}) failed (code {code})"))"#,
     ];
     assert_cases(&cases.map(|body| (body, "")), of_cached);
     assert_contains(&of_cached(r#"query(format!("select {columns} from charts"))"#), "reads `charts`");
@@ -52,6 +54,8 @@ fn a_block_in_the_program_is_read_like_a_procedure() {
         ("do $$ begin create trigger t after update on a execute function run(); end $$", ""),
         ("do $$ begin execute format('GRANT insert on a to %I', name); end $$", ""),
         ("call app.elsewhere($1)", "unknown write"),
+        ("call elsewhere(lower($1), {})", "unknown write"),
+        ("call elsewhere({}", "unknown write"),
     ];
     assert_cases(&cases, |sql| facts("", sql));
 }

@@ -8,6 +8,7 @@ mod doubts;
 mod editing;
 mod exceptions;
 mod fixes;
+mod handed_on;
 mod ids;
 mod layouts;
 mod lookups;

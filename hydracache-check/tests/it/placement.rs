@@ -3,7 +3,7 @@
 use crate::project::{Project, assert_cases, assert_contains, failures, pairs, program};
 
 /// The functions that get an attribute. One that the fix mode refuses has a `?`.
-fn places(code: &str) -> String {
+pub(crate) fn places(code: &str) -> String {
     let report = report_of(code);
     let mut places = Vec::new();
     let mut lines = report.lines().peekable();

@@ -12,7 +12,7 @@
 //! | `bindings/` | which argument is bound to which parameter |
 //! | `manual.rs` | what a manual invalidation covers |
 //! | `fields.rs` | what the program's types contain |
-//! | `connections.rs`, `borrows.rs`, `transactions.rs` | who has a transaction, and who commits it |
+//! | `connections.rs`, `borrows.rs`, `handles.rs`, `transactions.rs` | who has a transaction, and who commits it |
 //! | `tasks.rs`, `closures.rs` | which code runs apart from its function |
 //! | `completion.rs` | whether a function runs its statements |
 //! | `body/` | walks a body, and asks the others |
@@ -27,6 +27,7 @@ mod completion;
 mod connections;
 mod expressions;
 mod fields;
+mod handles;
 mod index;
 mod manual;
 mod picks;

@@ -33,6 +33,8 @@ pub(super) struct Variable {
     pub(super) prepared: Option<String>,
     /// Its text and its parameters so far, if it is a query of sqlx.
     pub(super) query: Option<(String, Arguments)>,
+    /// It may contain a query of sqlx that has not run.
+    pub(super) has_query: bool,
 }
 
 impl Variable {

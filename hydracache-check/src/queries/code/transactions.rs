@@ -6,6 +6,7 @@ use syn::{Expr, ExprClosure, Pat, Token};
 
 use super::borrows::variables_in;
 use super::connections::{Connections, is_of_db_cache};
+use super::handles::{Handles, Holds, positions_of, runs_query};
 use super::scope::{Scope, Types};
 use crate::queries::completion::{Connection, DbCacheTransaction, Transaction};
 use crate::queries::effects::Names;
@@ -20,13 +21,16 @@ pub(super) fn read(scope: &Scope, returned: &Types, connections: &Connections) -
     for parameter in &scope.variables {
         let connection = connections.of_parameter(scope, parameter);
         walk.found.takes = walk.found.takes.max(connection);
-        if connection != Connection::None {
+        if connection == Connection::None {
+            walk.handles.add_parameter(&parameter.name, scope.function.signature.as_ref());
+        } else {
             walk.taken.insert(parameter.name.clone());
         }
         if connection == Connection::Transaction && is_of_db_cache(scope, &parameter.types) {
             walk.found.of_db_cache = Some(DbCacheTransaction::Argument(parameter.name.clone()));
         }
     }
+    walk.found.connections_at = positions_of(&walk.taken, scope);
     if walk.taken.is_empty() {
         // A trait object or another crate's type may hide a connection.
         walk.taken.extend(scope.variables.iter().map(|parameter| parameter.name.clone()));
@@ -53,6 +57,7 @@ struct Walk {
     found: Transaction,
     /// The variables that hold the caller's connection.
     taken: Names,
+    handles: Handles,
     /// The calls so far, each with a variable that it gets.
     calls: Vec<(String, String)>,
     /// Each variable that wraps another, as after `let work = Work::new(&mut tx)`.
@@ -70,6 +75,14 @@ impl Walk {
                 self.found.passed_to.insert(name.to_owned());
             }
             self.calls.push((name.to_owned(), variable));
+        }
+        for (position, argument) in arguments.iter().enumerate() {
+            if self.handles.is_lent(argument) {
+                self.found
+                    .handles_lent_to
+                    .insert((name.to_owned(), position + usize::from(receiver.is_some())));
+                self.found.runs_on_handle |= receiver.is_some_and(|query| runs_query(name, query));
+            }
         }
         self.found.acquires |= name == "acquire";
         if matches!(name, "commit" | "commit_transaction") {
@@ -184,9 +197,25 @@ impl Walk {
 impl Visit<'_> for Walk {
     fn visit_local(&mut self, local: &syn::Local) {
         self.declared = variable_of(&local.pat);
-        visit::visit_local(self, local);
+        local.init.iter().for_each(|init| self.visit_local_init(init));
+        let holds = local.init.as_ref().map_or(Holds::Nothing, |init| self.handles.held_by(&init.expr));
+        self.visit_pat(&local.pat);
         if let (Some(variable), Some(init)) = (variable_of(&local.pat), &local.init) {
             self.add_wrapper(&variable, &init.expr);
+            self.handles.0.push((variable, holds));
+        }
+    }
+
+    fn visit_pat_ident(&mut self, variable: &syn::PatIdent) {
+        self.handles.0.push((name_of(&variable.ident), Holds::Nothing));
+    }
+
+    fn visit_expr(&mut self, expr: &Expr) {
+        let outside = self.handles.0.len();
+        visit::visit_expr(self, expr);
+        // The variables of an `if let` last until the end of the `if`.
+        if !matches!(expr, Expr::Let(_) | Expr::Binary(_)) {
+            self.handles.0.truncate(outside);
         }
     }
 

@@ -3,7 +3,7 @@
 use std::ops::ControlFlow;
 
 use sqlparser::ast::{
-    BinaryOperator, Expr, InTarget, JoinConstraint, JoinOperator, Value, visit_expressions,
+    BinaryOperator, Expr, FunctionArguments, InTarget, JoinConstraint, JoinOperator, Value, visit_expressions,
 };
 
 use super::{lower, qualifier, unqualified};
@@ -58,6 +58,11 @@ pub(super) fn columns_in(condition: &Expr) -> Vec<Column> {
 pub(super) fn is_aggregate(expr: &Expr) -> bool {
     let Expr::Function(function) = expr else { return false };
     let name = unqualified(&function.name);
+    // Neither a window nor SQLite's `max(a, b)` makes a row.
+    let has_several = matches!(&function.args, FunctionArguments::List(list) if list.args.len() > 1);
+    if function.over.is_some() || (has_several && matches!(&*name, "max" | "min")) {
+        return false;
+    }
     name.ends_with("agg") || AGGREGATES.split(' ').any(|aggregate| aggregate == name)
 }
 

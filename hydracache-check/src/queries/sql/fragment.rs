@@ -134,10 +134,19 @@ fn is_joined_by_key(joined: &Mention, all: &[Mention], words: &[&str], schema: &
         && others.all(|other| schema.is_referred_to(joined.table, other.table, other_column))
 }
 
+/// Tells the `CALL` of a procedure from a message such as "call connect() failed: {error}".
+fn ends_with_arguments(words: &[&str]) -> bool {
+    let length: usize = list(words).iter().map(|argument| argument.len() + 1).sum();
+    match words.get(length..) {
+        Some(rest) => rest.iter().all(|word| *word == HOLE),
+        None => words.last() == Some(&HOLE),
+    }
+}
+
 fn add_write(words: &[&str], is_start: bool, schema: &Schema, statement: &mut Statement) {
     let (target, kinds) = match words {
-        ["call", name, "(", .., ")" | HOLE] | ["call", _, ".", name, "(", .., ")" | HOLE]
-            if is_start && schema.routines_named(name).next().is_none() =>
+        ["call", name, "(", rest @ ..] | ["call", _, ".", name, "(", rest @ ..]
+            if is_start && ends_with_arguments(rest) && schema.routines_named(name).next().is_none() =>
         {
             let what = format!("it calls the procedure `{name}`, whose definition was not found");
             return statement.doubts.push(Doubt::Write { what, tables: Names::new() });

@@ -25,3 +25,13 @@ fn ban_count(id: i64) -> Result<i32, ()> {
 fn last_reason(id: i64) -> Result<String, ()> {
     query("select coalesce(max(reason), '') from bans where id = ?").bind(id).fetch_one()
 }
+
+#[cached]
+fn at_least_one(id: i64) -> Result<i32, ()> {
+    query("select max(length(reason), 1) from bans where id = ?").bind(id).fetch_one()
+}
+
+#[cached]
+fn in_window(id: i64) -> Result<i32, ()> {
+    query("select count(*) over () from bans where id = ?").bind(id).fetch_one()
+}

@@ -34,7 +34,7 @@ const LIST_METHODS: [&str; 13] = [
 ];
 
 /// The expression that takes the string: `query(..)` in `query(..).bind(id)`.
-pub(super) fn start_of(expr: &Expr) -> &Expr {
+pub(in crate::queries::code) fn start_of(expr: &Expr) -> &Expr {
     match expr {
         Expr::MethodCall(call) if call.method == "bind" || call.method == "persistent" => {
             start_of(&call.receiver)
@@ -44,7 +44,7 @@ pub(super) fn start_of(expr: &Expr) -> &Expr {
 }
 
 /// The name of the function or macro of sqlx, if the expression calls one.
-pub(super) fn sqlx_name(start: &Expr) -> Option<String> {
+pub(in crate::queries::code) fn sqlx_name(start: &Expr) -> Option<String> {
     let (path, suffixes) = match start {
         Expr::Call(call) => match &*call.func {
             Expr::Path(callee) => (&callee.path, &[][..]),

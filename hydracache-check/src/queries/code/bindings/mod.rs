@@ -18,7 +18,7 @@ mod runs;
 mod types;
 mod values;
 
-pub(super) use self::drivers::is_future_of_sqlx;
+pub(super) use self::drivers::{is_future_of_sqlx, sqlx_name, start_of};
 pub(super) use self::runs::Runs;
 
 use syn::Expr;

@@ -5,6 +5,7 @@ use std::mem;
 use syn::visit::{self, Visit};
 use syn::{Expr, ExprCall, ExprMethodCall};
 
+use super::handed_on::is_wrapper;
 use super::{Body, MESSAGES};
 use crate::queries::code::calls::{Callees, Usage};
 use crate::queries::code::transactions::begins_transaction;
@@ -66,7 +67,8 @@ impl Body<'_> {
         let is_untracked = self.scope.hides_reads(&path).unwrap_or(self.is_untracked);
         let outside = mem::replace(&mut self.is_untracked, is_untracked);
         let before = self.strings.len();
-        call.args.iter().for_each(|argument| self.visit_expr(argument));
+        let visit = if is_wrapper(name) { Self::visit_expr } else { Self::visit_handed_on };
+        call.args.iter().for_each(|argument| visit(self, argument));
         self.is_untracked = outside;
         if name == "sql_query" {
             self.strings.note_sql_query(before);
@@ -79,7 +81,11 @@ impl Body<'_> {
         self.strings.continue_sql_query(call, &self.scope);
         self.has_begun |= begins_transaction(&name);
         let handles = self.scope.handles_of(&call.receiver);
-        match self.scope.callees_of(call, usage) {
+        let callees = self.scope.callees_of(call, usage);
+        // As in `db.execute(query(..))`.
+        let runs_argument = (name.starts_with("execute") || name.starts_with("fetch"))
+            && !matches!(callees, Callees::Known(_));
+        match callees {
             _ if !handles.is_empty() => self.add_handle_call(&handles, &name),
             Callees::Known(callees) => {
                 self.add_call(&callees, [&*call.receiver].into_iter().chain(&call.args));
@@ -89,6 +95,7 @@ impl Body<'_> {
         }
         for argument in &call.args {
             match &*name {
+                _ if !runs_argument && self.is_query(argument) => self.visit_handed_on(argument),
                 "push" | "push_str" | "push_unseparated" => self.append(&call.receiver, argument),
                 name if MESSAGES.contains(&name) => self.visit_holes(argument),
                 _ => self.visit_expr(argument),

@@ -1,6 +1,7 @@
 //! Walks one function's body, and collects its effects.
 
 mod calls;
+mod handed_on;
 mod tasks;
 
 use syn::visit::{self, Visit};
@@ -132,6 +133,11 @@ impl Body<'_> {
             Expr::Assign(new) if self.strings.built_by(&new.left, &self.scope).is_some() => {
                 self.append(&new.left, &new.right);
             }
+            Expr::Assign(new) => self.visit_assignment(&new.left, &new.right),
+            Expr::Struct(built) => {
+                built.fields.iter().for_each(|field| self.visit_handed_on(&field.expr));
+                built.rest.iter().for_each(|rest| self.visit_expr(rest));
+            }
             Expr::Let(binding) => self.visit_let(&binding.pat, &binding.expr),
             Expr::If(choice) => {
                 self.in_scope(|body| {
@@ -151,7 +157,7 @@ impl Body<'_> {
             }),
             Expr::Closure(closure) => self.in_scope(|body| {
                 closure.inputs.iter().for_each(|input| body.scope.declare(input, &Types::new()));
-                body.visit_expr(&closure.body);
+                body.visit_handed_on(&closure.body);
             }),
             _ => visit::visit_expr(self, expr),
         }
@@ -190,7 +196,10 @@ impl Body<'_> {
         let text = self.scope.text_of(value);
         let variants = self.scope.variants_of(value);
         let tags = self.scope.tags_of(value);
+        let has_query = self.is_query(value);
+        let first = self.scope.variables.len();
         self.scope.declare(pattern, &self.scope.types_of(value));
+        self.scope.variables[first..].iter_mut().for_each(|variable| variable.has_query = has_query);
 
         let untyped = if let Pat::Type(typed) = pattern { &typed.pat } else { pattern };
         let (Pat::Ident(declared), Some(variable)) = (untyped, self.scope.variables.last_mut()) else {
@@ -259,6 +268,7 @@ impl Visit<'_> for Body<'_> {
         for statement in code {
             match &statement {
                 Stmt::Expr(expr, _) if is_write || MESSAGES.contains(&&*name) => self.visit_holes(expr),
+                Stmt::Expr(expr, _) if name == "vec" && self.is_query(expr) => self.visit_handed_on(expr),
                 _ => self.visit_stmt(&statement),
             }
         }

@@ -38,7 +38,7 @@ impl Body<'_> {
         self.effects.tasks.push(task);
     }
 
-    fn task_of(&mut self, expr: &Expr) -> Task {
+    pub(super) fn task_of(&mut self, expr: &Expr) -> Task {
         let outside = mem::take(&mut self.effects.callees);
         let invalidations = self.effects.invalidations.len();
         let has_worker_loop = self.effects.completion.has_worker_loop;
