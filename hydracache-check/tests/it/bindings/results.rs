@@ -33,6 +33,7 @@ fn the_result_may_come_from_the_database_or_from_the_function() {
         "let id = next(); query(GIVEN).bind(id).execute(db).await?; Ok(id)",
         "let id = next(); let insert = query(GIVEN); insert.bind(id).execute(db).await?; Ok(id)",
         "let insert = query_scalar(KEY); insert.fetch_one(db).await",
+        "let insert = query(ADD).bind(title); Ok(insert.execute(db).await?.last_insert_rowid())",
         "let id = next(); conn.execute(GIVEN, [id])?; Ok(id)",
         "let mut tx = db.begin().await?; let id = query_scalar(KEY).fetch_one(&mut *tx).await?;
             log(&mut tx).await?; tx.commit().await?; Ok(id)",
@@ -61,6 +62,7 @@ fn the_result_must_be_the_key_of_the_only_new_row() {
     let bodies = [
         "if known { return Ok(0); } query_scalar(KEY).fetch_one(db).await",
         "add().await",
+        "let mut insert = query_scalar(KEY).bind(title); insert = other(); insert.fetch_one(db).await",
         "let insert = query_scalar(KEY); if c { other(insert); return Err(e); } insert.fetch_one(db).await",
         "query(KEY).execute(db).await?; query_scalar(KEY).fetch_one(db).await",
         "let id = query_scalar(KEY).fetch_one(db).await?; let id = id + 1; Ok(id)",

@@ -177,7 +177,7 @@ impl<'a> Trace<'a, '_> {
         else {
             return None;
         };
-        let value = &*local.init.as_ref()?.expr;
+        let value = start_of(&local.init.as_ref()?.expr);
         Some((value, sqlx_name(value)?))
     }
 
