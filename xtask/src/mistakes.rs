@@ -1,9 +1,11 @@
 //! `cargo xtask mistakes`: each mistake that is planted in a service makes a value stale, `hydracache-check`
 //! reports it, and each printed fix makes the value fresh. `tests/services/README.md` has the format.
 
+pub(crate) mod fix_mode;
 mod mistake;
 mod program;
 mod service;
+mod sources;
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -93,7 +95,7 @@ fn plant(service: &Service, mistake: &Mistake) -> anyhow::Result<Option<String>>
 
 fn verify_fix(service: &Service, mistake: &Mistake, fix: &Fix) -> anyhow::Result<()> {
     let program = service.build(mistake.edits.iter().chain(&fix.edits), &mistake.test)?;
-    ensure!(!program.is_stale()?, "the value is still stale");
+    ensure!(fix.allows_stale_value() || !program.is_stale()?, "the value is still stale");
     if let Some(report) = program.report()? {
         bail!("the check still fails:\n{report}");
     }

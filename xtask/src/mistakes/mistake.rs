@@ -7,7 +7,10 @@ use anyhow::{Context as _, bail, ensure};
 const SECTION: &str = "\n=== ";
 
 /// How the lines of a report begin that tell the user what to change.
-const ADVICE: [&str; 2] = ["fix:", "or:"];
+const ADVICE: [&str; 4] = ["fix:", "fix, ", "or, ", "and "];
+
+/// How the advice begins that allows a stale counter.
+const MAY_LAG: &str = "fix, if it may lag:";
 
 #[derive(Debug, Default)]
 pub(super) struct Mistake {
@@ -79,6 +82,12 @@ impl Mistake {
     }
 }
 
+impl Fix {
+    pub(super) fn allows_stale_value(&self) -> bool {
+        self.advice.starts_with(MAY_LAG)
+    }
+}
+
 impl Edit {
     fn parse(heading: &str, body: String) -> anyhow::Result<Self> {
         match heading.split_once(' ') {
@@ -117,10 +126,13 @@ mod tests {
 
     #[test]
     fn the_fixes_must_be_those_of_the_report() {
-        let check = |report| Mistake::parse(&with_report(TEXT, report)).unwrap().ensure_complete("");
+        let check = |report: &str| Mistake::parse(&with_report(TEXT, report)).unwrap().ensure_complete("");
         check("stale\n  fix: a").unwrap();
         assert_eq!(check("  fix: b").unwrap_err().to_string(), "the report does not say \"fix: a\"");
-        assert_eq!(check("  fix: a\n  or: b").unwrap_err().to_string(), "no `=== fix` follows \"or: b\"");
+        for line in ["or, with more reloads: b", "and add b", "fix, if it may lag: b"] {
+            let error = check(&format!("  fix: a\n  {line}")).unwrap_err();
+            assert_eq!(error.to_string(), format!("no `=== fix` follows \"{line}\""));
+        }
     }
 
     #[test]

@@ -1,4 +1,4 @@
-//! The test program of an edited service, and what its two tests say.
+//! The test program of an edited service, and what its tests say.
 
 use std::path::PathBuf;
 use std::process::Command;
@@ -28,12 +28,21 @@ BODY
 }
 "#;
 
+/// The test of each service that runs the check.
+const CHECK: &str = "no_write_forgets_the_cache";
+
 /// How the summary begins, which follows the findings.
 const SUMMARY: &str = "\n\ncompared ";
 
 /// The module with the test of a mistake.
 pub(super) fn scenario(body: &str) -> String {
     format!("\n#[cfg(test)]{}", SCENARIO.replace("BODY", body))
+}
+
+pub(super) enum Outcome {
+    /// With what the test has printed.
+    Passed(String),
+    Panicked(String),
 }
 
 pub(super) struct Program {
@@ -43,32 +52,44 @@ pub(super) struct Program {
 
 impl Program {
     pub(super) fn is_stale(&self) -> anyhow::Result<bool> {
-        match self.panic_of("planted::scenario")? {
-            None => Ok(false),
-            Some(message) if message.contains("the cached value is stale") => Ok(true),
-            Some(message) => bail!("the test of the mistake is broken: {message}"),
+        Ok(self.stale_value_in("planted::scenario")?.is_some())
+    }
+
+    /// The message about a stale value, or `None` if the test passes.
+    pub(super) fn stale_value_in(&self, test: &str) -> anyhow::Result<Option<String>> {
+        match self.run(test, &[])? {
+            Outcome::Passed(_) => Ok(None),
+            Outcome::Panicked(message) if message.contains("the cached value is stale") => Ok(Some(message)),
+            Outcome::Panicked(message) => bail!("`{test}` is broken: {message}"),
         }
+    }
+
+    pub(super) fn run_fix_mode(&self) -> anyhow::Result<Outcome> {
+        self.run(CHECK, &[("HYDRACACHE_CHECK", "fix")])
     }
 
     /// The findings of the check, or `None` if it passes.
     pub(super) fn report(&self) -> anyhow::Result<Option<String>> {
-        let Some(message) = self.panic_of("no_write_forgets_the_cache")? else { return Ok(None) };
+        let Outcome::Panicked(message) = self.run(CHECK, &[])? else { return Ok(None) };
         let (findings, _) = message.split_once(SUMMARY).with_context(|| format!("no summary: {message}"))?;
         Ok(Some(findings.trim().to_owned()))
     }
 
-    fn panic_of(&self, test: &str) -> anyhow::Result<Option<String>> {
+    pub(super) fn run(&self, test: &str, variables: &[(&str, &str)]) -> anyhow::Result<Outcome> {
+        let databases = tempfile::tempdir()?;
         let mut command = Command::new(&self.file);
         command.args([test, "--nocapture"]).current_dir(&self.package_directory);
+        command.env_remove("HYDRACACHE_CHECK").envs(variables.iter().copied());
+        command.env("DATABASES", databases.path());
         let output = command.env("CARGO_MANIFEST_DIR", &self.package_directory).output()?;
         let stdout = String::from_utf8_lossy(&output.stdout);
         ensure!(stdout.contains("running 1 test\n"), "the service needs exactly one test `{test}`");
         if output.status.success() {
-            return Ok(None);
+            return Ok(Outcome::Passed(stdout.into_owned()));
         }
         let stderr = String::from_utf8_lossy(&output.stderr);
         let panic = stderr.split_once(" panicked at ").and_then(|(_, rest)| rest.split_once('\n'));
         let (_place, message) = panic.with_context(|| format!("`{test}` has crashed: {stderr}"))?;
-        Ok(Some(message.to_owned()))
+        Ok(Outcome::Panicked(message.to_owned()))
     }
 }

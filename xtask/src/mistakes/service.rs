@@ -19,7 +19,7 @@ use crate::workspace;
 const DIRECTORY_CALL: &str = r#".directory(env!("CARGO_MANIFEST_DIR"))"#;
 
 /// The text of each file, by its path in the service.
-type Files = BTreeMap<PathBuf, String>;
+pub(super) type Files = BTreeMap<PathBuf, String>;
 
 pub(super) struct Service<'a> {
     original: &'a Path,
@@ -57,22 +57,40 @@ impl<'a> Service<'a> {
         edits: impl IntoIterator<Item = &'e Edit>,
         test: &str,
     ) -> anyhow::Result<Program> {
-        let mut files = edited(self.original, edits)?;
-        let root = self.tests.src_path.as_std_path().strip_prefix(self.original)?;
-        files.entry(root.to_owned()).or_default().push_str(&program::scenario(test));
-        files.entry("Cargo.toml".into()).or_default().push_str(&workspace_tables()?);
-        self.write_copy(&files)?;
+        self.write_copy(edited(self.original, edits)?, &program::scenario(test))?;
+        self.build_copy()
+    }
 
+    /// Replaces the copy with these files, and appends `tests` to the root of its test program.
+    pub(super) fn write_copy(&self, mut files: Files, tests: &str) -> anyhow::Result<()> {
+        let root = self.tests.src_path.as_std_path().strip_prefix(self.original)?;
+        files.entry(root.to_owned()).or_default().push_str(tests);
+        files.entry("Cargo.toml".into()).or_default().push_str(&workspace_tables()?);
+        self.replace_copy(&files)
+    }
+
+    /// The files of the copy, which the fix mode may have changed.
+    pub(super) fn read_copy(&self) -> anyhow::Result<Files> {
+        edited(&self.copy, [])
+    }
+
+    pub(super) fn build_copy(&self) -> anyhow::Result<Program> {
         let mut flags = self.build_dependencies(self.package)?;
         if let Some(library) = library_of(self.package) {
             let file = self.compile(self.package, library, &flags)?;
             flags.push(format!("--extern={}={}", library.name, file.display()));
         }
+        // The workload of the fix mode needs tokio, even if the service does not.
+        if !flags.iter().any(|flag| flag.starts_with("--extern=tokio=")) {
+            let of_runtime = libraries::dependencies(self.metadata, "hydracache-runtime")?;
+            let tokio = of_runtime.iter().find(|dependency| dependency.name == "tokio");
+            flags.extend(tokio.and_then(|tokio| self.libraries.extern_flag(tokio)));
+        }
         let file = self.compile(self.package, self.tests, &flags)?;
         Ok(Program { file, package_directory: self.copy.clone() })
     }
 
-    fn write_copy(&self, files: &Files) -> anyhow::Result<()> {
+    pub(super) fn replace_copy(&self, files: &Files) -> anyhow::Result<()> {
         if self.copy.exists() {
             fs::remove_dir_all(&self.copy)?;
         }

@@ -140,7 +140,10 @@ const DRIVERS: &[Job] = &[
     Job::script("SeaORM 1.1, sqlx 0.8 and rusqlite", &[".ci/check-older-drivers"]),
 ];
 
-const CHECK: &[Job] = &[Job::xtask("planted mistakes, and the fixes that the check prints", &["mistakes"])];
+const CHECK: &[Job] = &[
+    Job::xtask("planted mistakes, and the fixes that the check prints", &["mistakes"]),
+    Job::xtask("the services with the tags that the fix mode writes", &["fix-mode"]),
+];
 
 const UPGRADE: &[Job] = &[
     Job::xtask("rolling deploys from each release", &["upgrade"]).count("HYDRACACHE_UPGRADE_WRITES", 100),

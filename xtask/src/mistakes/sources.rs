@@ -1,0 +1,121 @@
+//! Changes to the attributes of a service. They rely on rustfmt's layout, and the build shows if that fails.
+
+use anyhow::{Context as _, ensure};
+
+use super::service::Files;
+
+/// Leaves only the marks on the reads, as in `#[cached(skip(db))]`.
+pub(super) fn without_tags(files: &Files) -> anyhow::Result<Files> {
+    let files = with_lines(files, |line| {
+        if line.trim_start().starts_with("#[invalidates(") || line.contains(".invalidates_tag(") {
+            return String::new();
+        }
+        let Some((before, tags)) = line.split_once("tags = [") else { return line.to_owned() };
+        let after = tags.split_once(']').map_or(tags, |(_, after)| after);
+        format!("{}{after}", before.trim_end_matches(", ")).replace("#[cached()]", "#[cached]")
+    });
+    for (path, text) in &files {
+        let is_left = text.contains("invalidates(") || text.contains("tags =");
+        ensure!(!is_left, "cannot remove the tags of {}", path.display());
+    }
+    Ok(files)
+}
+
+/// Removes `#[derive(HydraCacheEntity)]`, which gives tags to the values of a read.
+pub(super) fn without_entities(files: &Files) -> Files {
+    with_lines(files, |line| match line.trim_start() {
+        code if code.starts_with("#[hydracache(") => String::new(),
+        code if code.starts_with("#[derive(") => line.replace(", HydraCacheEntity", ""),
+        _ => line.to_owned(),
+    })
+}
+
+fn with_lines(files: &Files, change: fn(&str) -> String) -> Files {
+    let mut files = files.clone();
+    for (path, text) in &mut files {
+        if path.extension().is_some_and(|extension| extension == "rs") {
+            *text = text.split_inclusive('\n').map(change).collect();
+        }
+    }
+    files
+}
+
+/// A fault that is planted in the written attributes.
+#[derive(Debug)]
+pub(super) enum Fault {
+    /// The function loses its first tag.
+    MissingTag(&'static str),
+    /// The function invalidates before its write, so only a read before the commit leaves a stale value.
+    TooEarly(&'static str),
+}
+
+impl Fault {
+    pub(super) fn plant(&self, files: &Files) -> anyhow::Result<Files> {
+        let mut files = files.clone();
+        match *self {
+            Self::MissingTag(function) => {
+                let attribute = take_attribute(&mut files, function)?;
+                let (before, rest) = attribute.split_once('"').context("the attribute has no tag")?;
+                if let Some((_, after)) = rest.split_once("\", ") {
+                    let (text, start) = line_of(&mut files, function)?;
+                    text.insert_str(start, &format!("{before}{after}\n"));
+                }
+            }
+            Self::TooEarly(function) => {
+                let attribute = take_attribute(&mut files, function)?;
+                let (text, start) = line_of(&mut files, function)?;
+                let body = start + text[start..].find('{').context("the function has no body")? + 1;
+                text.insert_str(body, &format!("{attribute} fn early() {{}} early();"));
+            }
+        }
+        Ok(files)
+    }
+}
+
+fn take_attribute(files: &mut Files, function: &str) -> anyhow::Result<String> {
+    let (text, end) = line_of(files, function)?;
+    let start = text[..end].rfind("#[").filter(|&start| !text[start..end].contains("fn "));
+    let start = start.with_context(|| format!("`{function}` has no attribute"))?;
+    let attribute: String = text.drain(start..end).collect();
+    Ok(attribute.split_whitespace().collect::<Vec<_>>().join(" "))
+}
+
+/// The text of the function's file, and where the line with its name begins.
+fn line_of<'a>(files: &'a mut Files, function: &str) -> anyhow::Result<(&'a mut String, usize)> {
+    for text in files.values_mut() {
+        if let Some(name) = text.find(&format!("fn {function}(")) {
+            let start = text[..name].rfind('\n').map_or(0, |end| end + 1);
+            return Ok((text, start));
+        }
+    }
+    anyhow::bail!("the service has no function `{function}`")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn file(text: &str) -> Files {
+        Files::from([("a.rs".into(), text.to_owned())])
+    }
+
+    #[test]
+    fn only_the_marks_remain() {
+        let tagged = "#[cached(skip(db), tags = [\"a\"])]\n#[cached(tags = [\"a\"])]\n#[invalidates(b())]\n";
+        assert_eq!(without_tags(&file(tagged)).unwrap(), file("#[cached(skip(db))]\n#[cached]\n"));
+        without_tags(&file("#[hydracache::invalidates(b())]\n")).unwrap_err();
+    }
+
+    #[test]
+    fn a_fault_changes_one_attribute() {
+        let written = file("#[invalidates(tags = [\"x\", \"y\"])]\nfn a() {}\nfn b() {}\n");
+        let missing = Fault::MissingTag("a").plant(&written).unwrap();
+        assert_eq!(missing, file("#[invalidates(tags = [\"y\"])]\nfn a() {}\nfn b() {}\n"));
+        let early = Fault::TooEarly("a").plant(&missing).unwrap();
+        assert_eq!(
+            early,
+            file("fn a() {#[invalidates(tags = [\"y\"])] fn early() {} early();}\nfn b() {}\n")
+        );
+        Fault::MissingTag("b").plant(&written).unwrap_err();
+    }
+}
