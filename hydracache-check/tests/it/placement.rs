@@ -234,6 +234,10 @@ fn an_attribute_by_hand_does_not_count_before_the_commit() {
         ("fn f() { let tx = db.begin(); tx.commit(); fill(connection, 1); }", ""),
         ("fn f(app: &mut App) { fill(&mut app.connection, 1); app.search_index.commit(); }", ""),
         ("fn f() { let tx = db.begin(); fill(other_connection, 1); tx.commit(); }", ""),
+        (
+            "fn f() { let tx = db.begin(); let id = tx.last_insert_rowid(); fill(other, id); tx.commit(); }",
+            "",
+        ),
         ("fn f() { let tx = db.begin(); drain(&mut tx, list, 1); tx.commit(); }", ""),
         (
             r#"fn f() { let tx = db.begin(); fill(&mut tx, 1); tx.commit(); cache.invalidate_tag("lock:1"); }"#,

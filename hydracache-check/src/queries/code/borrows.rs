@@ -18,6 +18,7 @@ pub(super) fn variables_in(expr: &Expr) -> Vec<String> {
         {
             variables_in(inner)
         }
+        Expr::MethodCall(call) if name_of(&call.method).starts_with("last_insert") => Vec::new(),
         Expr::MethodCall(call) if call.args.is_empty() => variables_in(&call.receiver),
         Expr::Struct(built) => built.fields.iter().flat_map(|field| variables_in(&field.expr)).collect(),
         Expr::Call(call) if is_constructor(call) => call.args.iter().flat_map(variables_in).collect(),
