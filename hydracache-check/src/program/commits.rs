@@ -26,7 +26,8 @@ pub(crate) struct Commits<'a> {
     returning: BTreeSet<FunctionId>,
     /// The functions that commit for their caller, or around its closure.
     finishing: BTreeSet<FunctionId>,
-    /// The functions that use a parameter of an unknown type as a connection. It may be a layer's transaction.
+    /// The functions that use a parameter of an unknown type as a connection. It may be a layer's
+    /// transaction.
     with_handle: BTreeSet<FunctionId>,
     certainly_inside: BTreeSet<FunctionId>,
     possibly_inside: BTreeSet<FunctionId>,

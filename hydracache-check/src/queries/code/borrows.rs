@@ -1,6 +1,6 @@
 //! Finds the variables whose connection an expression may contain.
 
-use syn::{Expr, ExprCall};
+use syn::{Expr, ExprCall, Pat};
 
 use crate::source::{name_of, words};
 
@@ -29,4 +29,12 @@ pub(super) fn variables_in(expr: &Expr) -> Vec<String> {
 fn is_constructor(call: &ExprCall) -> bool {
     let Expr::Path(callee) = &*call.func else { return false };
     words(&callee.path).iter().any(|word| word.starts_with(char::is_uppercase))
+}
+
+pub(super) fn variable_of(pattern: &Pat) -> Option<String> {
+    match pattern {
+        Pat::Ident(variable) => Some(name_of(&variable.ident)),
+        Pat::Type(typed) => variable_of(&typed.pat),
+        _ => None,
+    }
 }

@@ -10,9 +10,9 @@ use syn::visit::{self, Visit};
 use syn::{Block, Expr, ExprCall, ExprMethodCall, Pat, ReturnType, Stmt};
 
 use super::bindings::is_future_of_sqlx;
+use super::borrows::variable_of;
 use super::scope::{Scope, has_type};
 use super::tasks::{Runner, is_closure_type, is_future_type, runner_named};
-use super::transactions::variable_of;
 use crate::source::{FunctionId, last_word, macro_contents, name_of, words};
 
 /// What happens to a value, in case it is a closure or a future. The worst of its uses counts.

@@ -7,8 +7,8 @@ use std::collections::BTreeSet;
 use syn::{Expr, FnArg, Signature, Type};
 
 use super::bindings::{sqlx_name, start_of};
+use super::borrows::variable_of;
 use super::scope::{Scope, has_type};
-use super::transactions::variable_of;
 use crate::queries::effects::Names;
 use crate::source::name_of;
 
@@ -67,7 +67,8 @@ impl Handles {
     }
 }
 
-/// The positions of these parameters. Leaves out a `GenericClient`, whose usual argument is the driver's plain `Client`.
+/// The positions of these parameters. Leaves out a `GenericClient`, whose usual argument is the driver's
+/// plain `Client`.
 pub(super) fn positions_of(connections: &Names, scope: &Scope) -> BTreeSet<usize> {
     let fits = |name: String| {
         connections.contains(&name)

@@ -2,9 +2,9 @@
 
 use syn::punctuated::Punctuated;
 use syn::visit::{self, Visit};
-use syn::{Expr, ExprClosure, Pat, Token};
+use syn::{Expr, ExprClosure, Token};
 
-use super::borrows::variables_in;
+use super::borrows::{variable_of, variables_in};
 use super::connections::{Connections, is_of_db_cache};
 use super::handles::{Handles, Holds, positions_of, runs_query};
 use super::scope::{Scope, Types};
@@ -262,12 +262,4 @@ fn opens_transaction(name: &str) -> bool {
 
 fn closure_in(argument: &Expr) -> Option<&ExprClosure> {
     if let Expr::Closure(closure) = argument { Some(closure) } else { None }
-}
-
-pub(super) fn variable_of(pattern: &Pat) -> Option<String> {
-    match pattern {
-        Pat::Ident(variable) => Some(name_of(&variable.ident)),
-        Pat::Type(typed) => variable_of(&typed.pat),
-        _ => None,
-    }
 }
