@@ -1,6 +1,6 @@
 //! Finds the variables whose connection an expression may contain.
 
-use syn::{Expr, ExprCall};
+use syn::{Expr, ExprCall, Pat};
 
 use crate::source::{name_of, words};
 
@@ -18,6 +18,7 @@ pub(super) fn variables_in(expr: &Expr) -> Vec<String> {
         {
             variables_in(inner)
         }
+        Expr::MethodCall(call) if name_of(&call.method).starts_with("last_insert") => Vec::new(),
         Expr::MethodCall(call) if call.args.is_empty() => variables_in(&call.receiver),
         Expr::Struct(built) => built.fields.iter().flat_map(|field| variables_in(&field.expr)).collect(),
         Expr::Call(call) if is_constructor(call) => call.args.iter().flat_map(variables_in).collect(),
@@ -28,4 +29,12 @@ pub(super) fn variables_in(expr: &Expr) -> Vec<String> {
 fn is_constructor(call: &ExprCall) -> bool {
     let Expr::Path(callee) = &*call.func else { return false };
     words(&callee.path).iter().any(|word| word.starts_with(char::is_uppercase))
+}
+
+pub(super) fn variable_of(pattern: &Pat) -> Option<String> {
+    match pattern {
+        Pat::Ident(variable) => Some(name_of(&variable.ident)),
+        Pat::Type(typed) => variable_of(&typed.pat),
+        _ => None,
+    }
 }
