@@ -120,7 +120,7 @@ fn a_skipped_lock_and_a_skipped_cycle_are_never_compared() {
         }
     }
 
-    #[derive(Default, PartialEq, Serialize, Deserialize)]
+    #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
     struct Node {
         #[serde(skip)]
         parent: OnceLock<Arc<Node>>,
@@ -131,10 +131,10 @@ fn a_skipped_lock_and_a_skipped_cycle_are_never_compared() {
         user(Visits)
     }
     #[cached]
-    fn cycle() -> Arc<Node> {
+    fn cycle() -> Node {
         let node = Arc::new(Node::default());
         _ = node.parent.set(Arc::clone(&node));
-        node
+        Node::clone(&node)
     }
 
     assert!(!fails(|_| session()));
