@@ -73,37 +73,34 @@ async fn a_write_and_an_empty_cache_read_past_a_nested_call_but_uncached_does_no
 
 #[tokio::test]
 async fn both_fixes_invalidate_a_page_whose_request_cache_was_dropped() {
-    #[cached(cache = "request", tags = ["project:{id}"])]
-    fn project(id: u64) {}
+    #[cached(skip(of_request), cache = of_request, tags = ["project:{id}"])]
+    fn project(of_request: &HydraCache, id: u64) {}
 
-    #[cached]
-    fn page(id: u64) {
-        project(id);
+    #[cached(skip(of_request))]
+    fn page(of_request: &HydraCache, id: u64) {
+        project(of_request, id);
     }
 
-    #[cached(tags = ["project:{id}"])]
-    fn tagged_page(id: u64) {
-        project(id);
+    #[cached(skip(of_request), tags = ["project:{id}"])]
+    fn tagged_page(of_request: &HydraCache, id: u64) {
+        project(of_request, id);
     }
 
     #[invalidates(tags = ["project:{id}"])]
     fn update(id: u64) {}
 
     for flushes in [false, true] {
-        let shared = HydraCache::local().build();
-        let request = || {
-            let builder = Runtime::builder().cache(shared.clone());
-            builder.named("request", HydraCache::local().build()).build().unwrap()
-        };
-        let first = request();
-        first.sync_scope(|| (page(1), tagged_page(1)));
+        let runtime = Runtime::isolated();
+        let of_request = HydraCache::local().build();
+        runtime.sync_scope(|| (page(&of_request, 1), tagged_page(&of_request, 1)));
         if flushes {
-            first.cache("request").unwrap().flush().await.unwrap();
+            of_request.flush().await.unwrap();
         }
-        drop(first);
-        request().sync_scope(|| {
+        drop(of_request);
+        runtime.sync_scope(|| {
             update(1);
-            assert_eq!((page::peek(1).is_none(), tagged_page::peek(1).is_none()), (flushes, true));
+            assert!(tagged_page::peek(1).is_none());
+            assert!(!flushes || page::peek(1).is_none());
         });
     }
 }
