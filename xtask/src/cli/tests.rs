@@ -12,6 +12,12 @@ fn a_task_receives_its_flags_and_its_operand() {
     assert_eq!(parsed("upgrade --samples abc").unwrap(), upgrade);
 }
 
+#[test]
+fn the_former_name_of_a_flag_still_works() {
+    let with_servers = Task::EarlierExamples { only: None, with_servers: true };
+    assert_eq!(parsed("earlier-examples --from-git").unwrap(), with_servers);
+}
+
 /// Scripts start keepers by these names.
 #[test]
 fn each_keeper_is_a_task() {
