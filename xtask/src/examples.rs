@@ -17,12 +17,9 @@ use anyhow::ensure;
 
 use crate::release::{self, RELEASES};
 use crate::servers::Servers;
-use crate::workspace;
+use crate::{history, workspace};
 use compiler::Compiler;
 use example::Example;
-
-/// If this variable is set, a clone without the releases fails the test command.
-const REQUIRED: &str = "HYDRACACHE_TEST_HISTORY";
 
 /// Runs the small examples, or those with servers. `only` is a part of `<release>/<example>`.
 pub(crate) fn run(with_servers: bool, only: &str) -> anyhow::Result<()> {
@@ -37,11 +34,7 @@ pub(crate) fn run(with_servers: bool, only: &str) -> anyhow::Result<()> {
 
 /// Runs the small examples with the libraries that this cargo command builds.
 pub(crate) fn run_small(build: Command) -> anyhow::Result<()> {
-    if let Err(error) = release::ensure_history() {
-        if std::env::var_os(REQUIRED).is_some() {
-            return Err(error);
-        }
-        eprintln!("warning: the examples of earlier releases are left out: {error}");
+    if !history::is_available_for("the examples of earlier releases")? {
         return Ok(());
     }
     let mut examples = earlier()?;

@@ -8,6 +8,7 @@ mod costs;
 mod dependencies;
 mod examples;
 mod features;
+mod history;
 mod layers;
 mod libraries;
 mod licences;

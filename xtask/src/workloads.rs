@@ -1,5 +1,7 @@
 //! `cargo xtask workloads`: what ordinary programs pay, with this code or with an earlier release.
 
+mod reasons;
+
 use std::fs;
 use std::path::Path;
 
@@ -29,7 +31,8 @@ pub(crate) fn run(commit: Option<&str>, record: bool) -> anyhow::Result<()> {
     command.envs(record.then_some(("HYDRACACHE_WORKLOADS_RECORD", "1")));
     let Some(commit) = commit else {
         command.args(["workloads", "--", "--nocapture"]);
-        return workspace::run(command);
+        workspace::run(command)?;
+        return reasons::check();
     };
     let (root, source) = (release::unpack(commit)?, workspace::root().join(SOURCE));
     let copy = root.join(PACKAGE).join("tests/workloads");
