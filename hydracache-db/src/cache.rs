@@ -190,7 +190,8 @@ impl DbCache {
         self.invalidate_written(&Written::collection(name))
     }
 
-    /// Invalidates the whole namespace, in constant time.
+    /// Invalidates the whole namespace, in constant time, and the annotated functions with tags on the same
+    /// cache.
     #[track_caller]
     pub fn clear(&self) -> WriteReceipt {
         let list = CommitList::new();
