@@ -58,6 +58,7 @@ pub(crate) struct Transaction {
     pub(crate) is_returned: bool,
     /// It takes a single connection out of a pool.
     pub(crate) acquires: bool,
+    pub(crate) prepares_statement: bool,
     pub(crate) of_db_cache: Option<DbCacheTransaction>,
     /// The names of the calls that get the transaction which it commits.
     pub(crate) lent_to: BTreeSet<String>,

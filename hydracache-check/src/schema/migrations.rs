@@ -5,7 +5,9 @@ use std::collections::HashSet;
 use syn::visit::{self, Visit};
 
 use super::Schema;
-use crate::source::{Function, FunctionKind, Layout, Source, Unreadable, line_of, read_text, strings_in};
+use crate::source::{
+    Function, FunctionKind, Layout, Source, Unreadable, line_of, read_text, strings_in, text_of_literal,
+};
 
 /// The comments that begin the down part of a script, without their spaces and most signs: those of dbmate,
 /// sql-migrate, goose, tern, MyBatis and Play.
@@ -133,7 +135,7 @@ struct Strings<'a, 'b> {
 
 impl Visit<'_> for Strings<'_, '_> {
     fn visit_lit_str(&mut self, literal: &syn::LitStr) {
-        let text = literal.value();
+        let text = text_of_literal(literal);
         let lower = text.to_ascii_lowercase();
         if lower.contains("create ") || lower.contains("alter ") || lower.contains("drop ") {
             self.scripts.push(Script {

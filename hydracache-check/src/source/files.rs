@@ -178,9 +178,12 @@ impl Reader<'_> {
 }
 
 fn parse_file(file: &File) -> Result<syn::File, Unreadable> {
-    let text = read_text(&file.path).map_err(|error| Unreadable::file(file, &error))?;
+    let mut text = read_text(&file.path).map_err(|error| Unreadable::file(file, &error))?;
     // The compiler does the same, so a string has the same value on each system.
-    syn::parse_file(&text.replace("\r\n", "\n")).map_err(|error| Unreadable {
+    if text.contains('\r') {
+        text = text.replace("\r\n", "\n");
+    }
+    syn::parse_file(&text).map_err(|error| Unreadable {
         file: file.shown.clone(),
         line: line_of(error.span()).max(1),
         what: format!("this file does not parse: {error}"),

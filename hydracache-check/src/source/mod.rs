@@ -20,11 +20,11 @@ mod names;
 mod packages;
 mod syntax;
 
-use std::collections::HashMap;
 use std::path::{Path, PathBuf};
 
+use foldhash::HashMap;
 pub(crate) use layout::{Layout, package_directory, read_text};
-pub(crate) use syntax::{last_word, line_of, macro_contents, name_of, strings_in, words};
+pub(crate) use syntax::{last_word, line_of, macro_contents, name_of, strings_in, text_of_literal, words};
 
 pub(crate) type FileId = usize;
 pub(crate) type ModuleId = usize;

@@ -1,8 +1,9 @@
 //! Resolves a path through imports, globs, re-exports and type aliases.
 
 use std::cell::RefCell;
-use std::collections::{BTreeMap, HashMap, HashSet};
+use std::collections::BTreeMap;
 
+use foldhash::{HashMap, HashSet};
 use syn::{Item, UseTree, Visibility};
 
 use super::{ItemPath, ModuleId, Source, name_of, words};
@@ -84,7 +85,7 @@ impl Source {
         if let Some(known) = self.resolved.paths.borrow().get(&module).and_then(|known| known.get(path)) {
             return known.clone();
         }
-        let found = Search { source: self, followed: HashMap::new() }.path(module, path, true);
+        let found = Search { source: self, followed: HashMap::default() }.path(module, path, true);
         self.resolved.paths.borrow_mut().entry(module).or_default().insert(path.to_vec(), found.clone());
         found
     }
@@ -107,7 +108,7 @@ impl Source {
         self.resolved.globs.borrow_mut().insert(module, Vec::new());
         let scope = &self.modules[module];
         for glob in &scope.scope.globs {
-            all.extend(Search { source: self, followed: HashMap::new() }.path(
+            all.extend(Search { source: self, followed: HashMap::default() }.path(
                 module,
                 glob,
                 scope.outer.is_some(),
@@ -169,8 +170,10 @@ impl Search<'_> {
         for name in rest {
             found = found.iter().flat_map(|parent| self.step(parent, name)).collect();
         }
-        let mut seen = HashSet::new();
-        found.retain(|path| seen.insert(path.clone()));
+        if found.len() > 1 {
+            let mut seen = HashSet::default();
+            found.retain(|path| seen.insert(path.clone()));
+        }
         found
     }
 

@@ -27,6 +27,15 @@ pub(crate) fn line_of(span: Span) -> usize {
     span.start().line
 }
 
+/// The value of a string. `LitStr::value` decodes each character, which is slow without optimisation.
+pub(crate) fn text_of_literal(literal: &syn::LitStr) -> String {
+    let written = literal.token().to_string();
+    match written.strip_prefix('"').and_then(|rest| rest.strip_suffix('"')) {
+        Some(plain) if !plain.contains('\\') => plain.to_owned(),
+        _ => literal.value(),
+    }
+}
+
 /// The path after `option =` in an attribute.
 pub(super) fn path_of_option(attribute: &syn::Attribute, option: &str) -> Option<syn::Path> {
     let tokens: Vec<_> = attribute.meta.require_list().ok()?.tokens.clone().into_iter().collect();

@@ -17,7 +17,7 @@ impl Scope<'_> {
     /// Each text that the expression may have. Empty if it has no choice, too many, or a branch that is not a
     /// string.
     pub(super) fn variants_of(&self, expr: &Expr) -> Vec<String> {
-        if self.text_of(expr).is_some_and(|text| !text.contains(HOLE)) {
+        if matches!(expr, Expr::Lit(_)) || self.text_of(expr).is_some_and(|text| !text.contains(HOLE)) {
             return Vec::new();
         }
         self.picks.replace(Some(Picks::default()));

@@ -3,8 +3,8 @@
 //! The walk goes backwards through a body, so at each `let` it already knows what happens to the variable.
 
 use std::cell::{OnceCell, RefCell};
-use std::collections::HashMap;
 
+use foldhash::HashMap;
 use proc_macro2::LineColumn;
 use syn::visit::{self, Visit};
 use syn::{Block, Expr, ExprCall, ExprMethodCall, Pat, ReturnType, Stmt};
@@ -117,9 +117,9 @@ impl<'a> Walk<'a> {
         let mut walk = Self {
             scope,
             parameters,
-            uses: HashMap::new(),
+            uses: HashMap::default(),
             around: Fate::Finishes,
-            unfinished: HashMap::new(),
+            unfinished: HashMap::default(),
         };
         walk.block(&scope.function.body, Fate::Returned);
         walk

@@ -4,7 +4,7 @@ use super::closures::{Parameters, is_code};
 use super::connections::{Connections, foreign_names};
 use super::fields::Fields;
 use super::scope::{Scope, Types, has_type};
-use super::tasks::{is_closure_type, is_future_type, may_run_statements, prepares_statement};
+use super::tasks::{is_closure_type, is_future_type, may_run_statements};
 use super::transactions;
 use crate::queries::completion::{Completion, Execution};
 use crate::source::ItemPath;
@@ -21,9 +21,10 @@ pub(super) struct Known {
 /// `scope` must have only the parameters. The walk through the body adds the tasks and loops.
 pub(super) fn read(scope: &Scope, known: &Known) -> Completion {
     let returned = scope.returned_types();
+    let transaction = transactions::read(scope, &returned, &known.connections);
     Completion {
-        transaction: transactions::read(scope, &returned, &known.connections),
-        execution: execution(scope, &returned, known),
+        execution: execution(scope, &returned, transaction.prepares_statement, known),
+        transaction,
         possible_tasks: Vec::new(),
         has_worker_loop: false,
         has_local_error: scope.function.is_async()
@@ -32,7 +33,7 @@ pub(super) fn read(scope: &Scope, known: &Known) -> Completion {
     }
 }
 
-fn execution(scope: &Scope, returned: &Types, known: &Known) -> Execution {
+fn execution(scope: &Scope, returned: &Types, prepares: bool, known: &Known) -> Execution {
     let function = scope.function;
     let takes_builder =
         scope.variables.iter().any(|parameter| has_type(&parameter.types, |name| name == "QueryBuilder"));
@@ -40,7 +41,7 @@ fn execution(scope: &Scope, returned: &Types, known: &Known) -> Execution {
         Execution::ByCaller
     } else if has_type(returned, is_closure_type) {
         Execution::ReturnsClosure
-    } else if keeps_statement(scope, returned, known) {
+    } else if prepares && may_keep_statement(scope, returned, known) {
         Execution::Stores
     } else if !function.is_async() && has_type(returned, is_query_type) {
         Execution::ByCaller
@@ -54,7 +55,7 @@ fn execution(scope: &Scope, returned: &Types, known: &Known) -> Execution {
 }
 
 /// As a constructor does that prepares the statements of a repository.
-fn keeps_statement(scope: &Scope, returned: &Types, known: &Known) -> bool {
+fn may_keep_statement(scope: &Scope, returned: &Types, known: &Known) -> bool {
     let is_statement = |scope: &Scope, types: &Types| {
         let fits = |name: &str| name.ends_with("Statement");
         has_type(types, fits) && foreign_names(scope, types).any(fits)
@@ -62,7 +63,6 @@ fn keeps_statement(scope: &Scope, returned: &Types, known: &Known) -> bool {
     let receiver = scope.variables.first().filter(|first| first.name == "self");
     let mut holders = [returned].into_iter().chain(receiver.map(|receiver| &receiver.types));
     holders.any(|types| known.prepared_statements.search(scope, types, is_statement))
-        && prepares_statement(scope.function)
 }
 
 /// An attribute holds the error across an `await`, so the function's future would no longer be `Send`.

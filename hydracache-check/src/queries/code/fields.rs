@@ -1,8 +1,8 @@
 //! Searches the fields of the program's own types, at any depth.
 
 use std::cell::RefCell;
-use std::collections::{HashMap, HashSet};
 
+use foldhash::{HashMap, HashSet};
 use syn::Item;
 
 use super::scope::{Scope, Types};
@@ -24,7 +24,7 @@ impl<Answer: Copy + Default + Ord> Fields<Answer> {
             return known;
         }
         let mut found = Answer::default();
-        let mut seen = HashSet::new();
+        let mut seen = HashSet::default();
         let mut waiting = vec![start.clone()];
         while let Some(path) = waiting.pop() {
             if let Some(&known) = self.0.borrow().get(&path) {

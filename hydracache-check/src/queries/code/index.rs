@@ -2,9 +2,10 @@
 
 use std::borrow::Borrow;
 use std::cell::RefCell;
-use std::collections::{BTreeSet, HashMap, HashSet};
+use std::collections::BTreeSet;
 use std::hash::Hash;
 
+use foldhash::{HashMap, HashSet};
 use syn::Item;
 
 use crate::source::{
@@ -47,17 +48,17 @@ impl<'a> Index<'a> {
     pub(super) fn of(source: &'a Source) -> Self {
         let mut index = Self {
             source,
-            types: HashMap::new(),
+            types: HashMap::default(),
             inlined: RefCell::default(),
-            unplaced_members: HashMap::new(),
-            members: HashMap::new(),
-            implementations: HashMap::new(),
-            exact_members: HashMap::new(),
-            methods: HashMap::new(),
-            macros: HashMap::new(),
-            traits: HashMap::new(),
-            types_by_name: HashMap::new(),
-            handles: HashMap::new(),
+            unplaced_members: HashMap::default(),
+            members: HashMap::default(),
+            implementations: HashMap::default(),
+            exact_members: HashMap::default(),
+            methods: HashMap::default(),
+            macros: HashMap::default(),
+            traits: HashMap::default(),
+            types_by_name: HashMap::default(),
+            handles: HashMap::default(),
             names: source.functions.iter().map(|function| &*function.name).chain(source.aliases()).collect(),
             modules: source.modules.iter().flat_map(|module| &module.path).map(String::as_str).collect(),
         };

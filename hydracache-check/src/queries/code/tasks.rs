@@ -128,12 +128,6 @@ pub(super) fn may_run_statements(function: &Function) -> bool {
     search.is_found
 }
 
-pub(super) fn prepares_statement(function: &Function) -> bool {
-    let mut search = CallSearch { fits: &|name| name.starts_with("prepare"), is_found: false };
-    search.visit_block(&function.body);
-    search.is_found
-}
-
 /// Whether it commits a transaction that was begun outside it.
 pub(super) fn commits_outer_transaction(expr: &Expr) -> bool {
     has_call(expr, |name| name == "commit") && !has_call(expr, begins_transaction)

@@ -6,7 +6,7 @@ use syn::punctuated::Punctuated;
 use syn::{BinOp, Expr, Lit, Stmt, Token};
 
 use super::scope::Scope;
-use crate::source::{last_word, name_of, read_text, words};
+use crate::source::{last_word, name_of, read_text, text_of_literal, words};
 use crate::tokens::HOLE;
 
 /// Constants can refer to each other in a cycle, in code that is not compiled.
@@ -17,7 +17,7 @@ const CONVERSIONS: [&str; 7] = ["to_string", "to_owned", "into", "as_str", "as_r
 impl Scope<'_> {
     pub(super) fn text_of(&self, expr: &Expr) -> Option<String> {
         match without_conversions(expr) {
-            Expr::Lit(syn::ExprLit { lit: Lit::Str(literal), .. }) => Some(literal.value()),
+            Expr::Lit(syn::ExprLit { lit: Lit::Str(literal), .. }) => Some(text_of_literal(literal)),
             Expr::Path(path) => self.text_at(&words(&path.path)),
             Expr::Binary(sum) if matches!(sum.op, BinOp::Add(_)) => {
                 Some(self.text_of(&sum.left)? + &self.text_or_hole(&sum.right))

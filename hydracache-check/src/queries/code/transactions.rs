@@ -10,7 +10,7 @@ use super::handles::{Handles, Holds, positions_of, runs_query};
 use super::scope::{Scope, Types};
 use crate::queries::completion::{Connection, DbCacheTransaction, Transaction};
 use crate::queries::effects::Names;
-use crate::source::{last_word, macro_contents, name_of, strings_in};
+use crate::source::{last_word, macro_contents, name_of, strings_in, text_of_literal};
 use crate::tokens;
 
 type Arguments = Punctuated<Expr, Token![,]>;
@@ -85,6 +85,7 @@ impl Walk {
             }
         }
         self.found.acquires |= name == "acquire";
+        self.found.prepares_statement |= name.starts_with("prepare");
         if matches!(name, "commit" | "commit_transaction") {
             self.found.commits = true;
             self.lend(receiver.or(arguments.first()).map(variables_in).unwrap_or_default(), 0);
@@ -155,7 +156,7 @@ impl Walk {
     }
 
     fn add_sql(&mut self, sql: &syn::LitStr) {
-        let text = sql.value().to_ascii_lowercase();
+        let text = text_of_literal(sql).to_ascii_lowercase();
         let may_have_one = |part: &str| {
             ["begin", "start", "commit", "end"].iter().any(|word| part.trim_start().starts_with(word))
         };

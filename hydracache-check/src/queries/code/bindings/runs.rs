@@ -3,9 +3,10 @@
 //! A string has bindings only if each mention of it is such a place. Any other mention, such as an argument
 //! of a helper, may run it with other values.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::BTreeSet;
 use std::ptr;
 
+use foldhash::HashMap;
 use syn::{Expr, Pat};
 
 use super::drivers::{parameters_of, start_of};
@@ -52,7 +53,7 @@ pub(in crate::queries::code) struct Let {
 
 impl Runs {
     pub(in crate::queries::code) fn of(function: FunctionId) -> Self {
-        Self { function, by_text: HashMap::new(), noted: 0, open_chain: None }
+        Self { function, by_text: HashMap::default(), noted: 0, open_chain: None }
     }
 
     /// Notes an expression before its parts.

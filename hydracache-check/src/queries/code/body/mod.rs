@@ -93,6 +93,7 @@ impl Body<'_> {
     fn visit_holes(&mut self, expr: &Expr) {
         match without_conversions(expr) {
             Expr::Closure(closure) if closure.inputs.is_empty() => self.visit_holes(&closure.body),
+            Expr::Lit(_) => {}
             _ if self.scope.text_of(expr).is_none() => self.visit_expr(expr),
             Expr::Macro(call) => arguments(&call.mac).iter().for_each(|part| self.visit_holes(part)),
             Expr::MethodCall(joined) => {

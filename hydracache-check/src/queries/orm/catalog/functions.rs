@@ -2,8 +2,7 @@
 //!
 //! Thousands of functions may share a name, so no lookup scans all namesakes.
 
-use std::collections::HashMap;
-
+use foldhash::HashMap;
 use syn::{FnArg, ReturnType, Type};
 
 use super::{Catalog, Scope};

@@ -6,7 +6,7 @@ mod generics;
 mod macros;
 mod types;
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::BTreeMap;
 
 pub(crate) use self::functions::Callee;
 pub(crate) use self::types::{Scope, is_connection_type};
@@ -67,7 +67,7 @@ pub(crate) struct Table {
 
 impl<'a> Catalog<'a> {
     pub(crate) fn new(source: &'a Source) -> Self {
-        let mut types = HashMap::new();
+        let mut types = HashMap::default();
         for (module, item) in items(source) {
             let name = match item {
                 syn::Item::Struct(item) => &item.ident,
@@ -83,13 +83,13 @@ impl<'a> Catalog<'a> {
             has_diesel: source.imports_from("diesel") || source.imports_from("diesel_async"),
             has_sea: source.imports_from("sea_orm"),
             tables: Vec::new(),
-            aliases: HashMap::new(),
-            links: HashMap::new(),
-            table_index: HashMap::new(),
-            conversions: HashMap::new(),
+            aliases: HashMap::default(),
+            links: HashMap::default(),
+            table_index: HashMap::default(),
+            conversions: HashMap::default(),
             statement_macros: macros::statement_macros(source),
             types,
-            functions: HashMap::new(),
+            functions: HashMap::default(),
         }
     }
 
@@ -188,3 +188,4 @@ pub(crate) fn path_in(source: &Source, module: ModuleId, name: String) -> ItemPa
     path.push(name);
     path
 }
+use foldhash::HashMap;
