@@ -45,8 +45,7 @@ use crate::source::Source;
 pub(super) fn read(source: &Source, schema: &Schema) -> Vec<Effects> {
     let index = Index::of(source);
     let known = completion::Known::default();
-    let mut all: Vec<_> =
-        (0..source.functions.len()).map(|id| body::read(&index, id, schema, &known)).collect();
+    let mut all = body::read_all(&index, schema, &known);
     // Their users have these statements. As its own write, a constant would need its own invalidation.
     for constant in index.inlined.take() {
         all[constant] = Effects::default();

@@ -40,32 +40,15 @@ const MESSAGES: [&str; 17] = [
     "wrap_err",
 ];
 
-pub(super) fn read(index: &Index, id: FunctionId, schema: &Schema, known: &Known) -> Effects {
-    let function = index.function(id);
-    if function.is_migration() {
-        return Effects::default();
+/// Each step runs for all functions before the next one begins. Without optimisation, the code of all three
+/// does not fit into the processor's caches.
+pub(super) fn read_all(index: &Index, schema: &Schema, known: &Known) -> Vec<Effects> {
+    let all = 0..index.source.functions.len();
+    let mut bodies: Vec<_> = all.map(|id| Body::of(index, id, known)).collect();
+    for body in bodies.iter_mut().flatten() {
+        body.visit_block(&body.scope.function.body);
     }
-    let mut scope = Scope::new(index, function);
-    scope.declare_parameters();
-    scope.hold_arguments();
-    let shared = index.source.cached_option(function, "entries");
-    let effects = Effects {
-        completion: completion::read(&scope, known),
-        shares_entries_of: shared.and_then(|path| scope.functions_at(&words(&path), None).pop()),
-        ..Effects::default()
-    };
-    let closures = Closures::new(&known.parameters);
-    let mut body = Body {
-        scope,
-        effects,
-        closures,
-        strings: Strings::default(),
-        runs: Runs::of(id),
-        is_untracked: false,
-        has_begun: false,
-    };
-    body.visit_block(&function.body);
-    Effects { statements: body.strings.into_statements(body.runs, &body.scope, schema), ..body.effects }
+    bodies.into_iter().map(|body| body.map(|body| body.into_effects(schema)).unwrap_or_default()).collect()
 }
 
 struct Body<'a> {
@@ -79,7 +62,37 @@ struct Body<'a> {
     has_begun: bool,
 }
 
-impl Body<'_> {
+impl<'a> Body<'a> {
+    /// `None` for a migration.
+    fn of(index: &'a Index<'a>, id: FunctionId, known: &'a Known) -> Option<Self> {
+        let function = index.function(id);
+        if function.is_migration() {
+            return None;
+        }
+        let mut scope = Scope::new(index, function);
+        scope.declare_parameters();
+        scope.hold_arguments();
+        let shared = index.source.cached_option(function, "entries");
+        let effects = Effects {
+            completion: completion::read(&scope, known),
+            shares_entries_of: shared.and_then(|path| scope.functions_at(&words(&path), None).pop()),
+            ..Effects::default()
+        };
+        Some(Self {
+            scope,
+            effects,
+            closures: Closures::new(&known.parameters),
+            strings: Strings::default(),
+            runs: Runs::of(id),
+            is_untracked: false,
+            has_begun: false,
+        })
+    }
+
+    fn into_effects(self, schema: &Schema) -> Effects {
+        Effects { statements: self.strings.into_statements(self.runs, &self.scope, schema), ..self.effects }
+    }
+
     /// If the expression is a string, adds it and returns its index.
     fn add_string(&mut self, expr: &Expr) -> Option<usize> {
         let text = self.scope.text_of(expr)?;
