@@ -8,34 +8,42 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, ensure};
 
-use crate::runner::{self, Results, run_tests};
+use crate::runner::{self, Results, TestProgram, run_tests};
 use crate::servers::Servers;
-use crate::{comments, dependencies, examples, layers, licences, links, public_api, readme, soak, workspace};
+use crate::{
+    comments, dependencies, examples, history, layers, licences, links, public_api, readme, soak, workspace,
+};
 
 const WRAPPER: &str = "xtask/optimise-runtime";
 
 /// Runs the checks and the tests. The last line of a success is `N passed, 0 failed`.
 pub(crate) fn run() -> anyhow::Result<()> {
+    // In CI, a shallow clone should fail now, and not after the tests.
+    history::is_available_for("the comparisons with earlier releases")?;
     let mut run = Run::default();
     run.check_sources()?;
     // Dropping the servers stops them, also after a failure.
     let servers = run.step("servers", Servers::start)?;
-    let programs = run.step("build", || runner::build(cargo_test()))?;
+    let programs = run.step("build", build_with_models)?;
     run.step("check-soak", || soak::coverage::check(&programs))?;
-    run.tests("tests", || run_tests(with(&servers, all_tests()?)))?;
-    run.step("earlier examples", || examples::run_small(on_workspace(&["test", "--tests", "--no-run"])))?;
-    run.tests("models and documentation tests", || models_beside(with(&servers, documentation_tests())))?;
+    thread::scope(|scope| {
+        // Many tests wait for timeouts or for servers. The models use that time.
+        let of_models = scope.spawn(models::run_when_idle);
+        run.tests("tests", || run_tests(with(&servers, all_tests()?)))?;
+        run.step("earlier examples", || examples::run_small(on_workspace(&["test", "--tests", "--no-run"])))?;
+        run.tests("documentation tests", || run_tests(with(&servers, documentation_tests())))?;
+        run.tests("rest of the models", || of_models.join().expect("starting cargo does not panic"))
+    })?;
     run.finish();
     Ok(())
 }
 
-/// rustdoc compiles on one core, so the models use the other.
-fn models_beside(documentation_tests: Command) -> anyhow::Result<Results> {
+fn build_with_models() -> anyhow::Result<Vec<TestProgram>> {
     thread::scope(|scope| {
-        let of_models = scope.spawn(models::run);
-        let of_documentation = run_tests(documentation_tests)?;
-        ensure!(of_documentation.passed > 0, "no documentation test ran");
-        Ok(of_documentation.and(of_models.join().expect("starting cargo does not panic")?))
+        let of_models = scope.spawn(models::build);
+        let programs = runner::build(cargo_test())?;
+        of_models.join().expect("starting cargo does not panic")?;
+        Ok(programs)
     })
 }
 

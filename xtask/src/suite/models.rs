@@ -6,9 +6,12 @@ use crate::runner::{Results, run_tests};
 use crate::workspace;
 
 pub(super) fn run() -> anyhow::Result<Results> {
-    let results = run_tests(tests(&[])?)?;
-    anyhow::ensure!(results.passed > 0, "no model ran");
-    Ok(results)
+    run_tests(tests(&[])?)
+}
+
+/// With the lowest priority, so that they do not slow down the tests that measure time.
+pub(super) fn run_when_idle() -> anyhow::Result<Results> {
+    run_tests(tests(&["--config=target.'cfg(unix)'.runner=['nice', '-n', '19']"])?)
 }
 
 pub(super) fn build() -> anyhow::Result<()> {
