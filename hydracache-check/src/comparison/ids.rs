@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::ptr;
 
+use super::lookups::may_cache_absence;
 use super::template::Template;
 use crate::program::{Invalidations, Program, column_tag};
 use crate::queries::bindings::{Id, Type, Value};
@@ -29,6 +30,7 @@ impl<'a> Selection<'a> {
         for (column, binding) in &used.bindings {
             let Some(values) = program.values_in(read, binding) else { continue };
             if let (Some(argument), 1) = (values.first(), values.len())
+                && !argument.is_in_list()
                 && program.schema.has_column(&used.table, column)
             {
                 let is_exact = binding.is_exact && argument.of_type.id().is_some();
@@ -99,6 +101,18 @@ impl<'a> Selection<'a> {
         column_tag(self.table, self.column)
     }
 
+    /// `posts.id:?`, if the read needs it. An insert that fails or is cancelled may still commit. It then has
+    /// no id for `posts.id:{result}`, and invalidates this tag instead.
+    pub(super) fn tag_for_lost_id(
+        &self,
+        program: &Program,
+        read: FunctionId,
+        ids: &BTreeSet<Value>,
+    ) -> Option<String> {
+        let is_needed = ids.iter().any(Value::is_result) && may_cache_absence(program, read);
+        is_needed.then(|| format!("{}:?", self.coarse_tag()))
+    }
+
     pub(super) fn tag_for(&self, id: &Value) -> String {
         format!("{}:{{{}}}", self.coarse_tag(), id.placeholder())
     }
@@ -136,12 +150,20 @@ impl Claim<'_, '_> {
     fn has_ids_for(&self, selection: &Selection) -> bool {
         let of_write = self.tags_of_write();
         let is_there = |id: &Value| of_write.iter().any(|tag| tag.refers_to(id));
-        // The fix mode writes no loop, method or helper. Their author knows more than the check.
+        // The fix mode writes no method, helper or other loop. Their author knows more than the check.
         let could_be_written = self.is_own_argument(self.tag) || (self.is_own() && self.tag.is_result());
         !could_be_written
             || selection
                 .ids_in(self.program, self.function, self.change)
-                .is_some_and(|ids| ids.iter().all(is_there))
+                .is_some_and(|ids| ids.iter().all(is_there) && self.covers_lost_id(selection, &ids))
+    }
+
+    fn covers_lost_id(&self, selection: &Selection, ids: &BTreeSet<Value>) -> bool {
+        let owner = &self.program.reads[&self.owner()];
+        match selection.tag_for_lost_id(self.program, self.read, ids) {
+            Some(tag) => owner.has_tags_by_hand || owner.links.tags().contains(&Some(&tag)),
+            None => true,
+        }
     }
 
     pub(super) fn owner(&self) -> FunctionId {

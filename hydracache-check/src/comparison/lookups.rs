@@ -88,7 +88,7 @@ fn is_invalidated_by_hand(program: &Program, read: &Read) -> bool {
 }
 
 /// Only an error that nobody caches needs no tag. That matters for a table whose rows never change.
-fn may_cache_absence(program: &Program, id: FunctionId) -> bool {
+pub(super) fn may_cache_absence(program: &Program, id: FunctionId) -> bool {
     let read = &program.reads[&id];
     let caches_errors = read.site.settings().iter().any(|(name, _)| *name == "errors");
     let lookups: Vec<_> =

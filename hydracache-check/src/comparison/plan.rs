@@ -104,7 +104,9 @@ impl Additions {
                 _ => link,
             };
             added.tags.extend(link.of_write.into_iter().filter(|tag| !has(tag)));
-            added.add_to_read(program, gap.owner(program), link.of_read);
+            for tag in link.for_lost_id.into_iter().chain([link.of_read]) {
+                added.add_to_read(program, gap.owner(program), tag);
+            }
         }
         let tagged: Vec<_> = added.of_reads.keys().copied().collect();
         for read in tagged {

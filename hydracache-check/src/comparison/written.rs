@@ -9,11 +9,13 @@ use crate::queries::effects::Use;
 pub(super) struct Link {
     pub(super) of_write: Vec<String>,
     pub(super) of_read: String,
+    /// A further tag for the read, which the write invalidates if it ends without its result.
+    pub(super) for_lost_id: Option<String>,
 }
 
 impl Link {
     pub(super) fn coarse(tag: String) -> Self {
-        Self { of_write: vec![tag.clone()], of_read: tag }
+        Self { of_write: vec![tag.clone()], of_read: tag, for_lost_id: None }
     }
 }
 
@@ -26,6 +28,7 @@ pub(super) fn tags_for<'a>(program: &Program<'a>, gap: &Gap, used: &'a Use) -> L
         Some(ids) if gap.obstacle.is_none() => Link {
             of_write: ids.iter().map(|id| selection.tag_for(id)).collect(),
             of_read: selection.tag_for(&selection.argument),
+            for_lost_id: selection.tag_for_lost_id(program, gap.concern.read, &ids),
         },
         _ => Link::coarse(selection.coarse_tag()),
     }

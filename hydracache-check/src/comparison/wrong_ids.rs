@@ -33,6 +33,9 @@ impl Claim<'_, '_> {
             // After a move, a list that contains the row needs no tag for the old value.
             let binding = self.change.bindings_of(column)?.pop()?;
             let values = self.program.values_in(self.function, binding)?;
+            if values.iter().any(Value::is_in_list) {
+                return None;
+            }
             let lacks = |value: &&Value| !of_write.iter().any(|tag| may_wrap(*tag, value));
             missing.push(values.iter().find(|value| !value.is_result() && lacks(value))?.clone());
             if self.has_invalidating_callee(binding) {

@@ -1,14 +1,16 @@
 //! The text to insert for an attribute or a tag. It wraps long attributes, because rustfmt does not.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use proc_macro2::{LineColumn, Span, TokenStream};
 use syn::spanned::Spanned;
 use syn::{Attribute, Meta};
 
-use super::options::{is_at_commit, is_comma, is_named, is_unconditional, list_in, options, text_of};
+use super::options::{
+    is_at_commit, is_comma, is_loop, is_named, is_unconditional, list_in, options, text_of,
+};
 use super::places::Places;
-use crate::program::Program;
+use crate::program::{Program, Targets, tags_in_loops};
 use crate::queries::completion::DbCacheTransaction;
 use crate::source::{FunctionId, last_word};
 
@@ -24,7 +26,7 @@ pub(super) struct Insertion {
 
 enum Shape {
     /// A whole attribute, in front of the text at the position.
-    Attribute { path: String, option: Option<String> },
+    Attribute { path: String, loops: BTreeMap<String, Vec<String>>, option: Option<String> },
     /// `(tags = [..])`, after `#[cached`.
     Options,
     /// `tags = [..]`, at the end of an attribute's options.
@@ -49,16 +51,25 @@ pub(super) fn for_write(
     tags: &BTreeSet<String>,
 ) -> Option<Insertion> {
     let option = at_option(program, write);
-    let mut own: Vec<_> = program.source.functions[write].attributes.iter().collect();
+    let function = &program.source.functions[write];
+    let mut tags = tags.clone();
+    // Another process may have written them since this test was built.
+    for (_, written) in tags_in_loops(function) {
+        tags.remove(&written);
+    }
+    let targets = Targets::of(&tags);
+    let mut own: Vec<_> = function.attributes.iter().collect();
     own.retain(|attribute| matches!(&*last_word(attribute.path()), "invalidates" | "cache_put"));
-    if let Some(plain) = own.iter().find(|attribute| takes_more_tags(attribute, option.as_deref())) {
-        return into_attribute(plain, tags);
+    if targets.loops.is_empty()
+        && let Some(plain) = own.iter().find(|attribute| takes_more_tags(attribute, option.as_deref()))
+    {
+        return into_attribute(plain, &tags);
     }
     // `unconfirmed` must stay on the last attribute.
     let first = own.first().map(|attribute| attribute.pound_token.span.start());
     let at = first.or_else(|| places.start_of(write)).filter(|_| !tags.is_empty())?;
-    let shape = Shape::Attribute { path: places.path_of_attribute(write), option };
-    Some(Insertion { at, shape, tags: tags.iter().map(|tag| format!("{tag:?}")).collect() })
+    let shape = Shape::Attribute { path: places.path_of_attribute(write), loops: targets.loops, option };
+    Some(Insertion { at, shape, tags: targets.tags })
 }
 
 pub(super) fn for_read(program: &Program, read: FunctionId, tags: &BTreeSet<String>) -> Option<Insertion> {
@@ -91,7 +102,8 @@ fn at_option(program: &Program, write: FunctionId) -> Option<String> {
 fn takes_more_tags(attribute: &Attribute, at: Option<&str>) -> bool {
     let (tags, others): (Vec<_>, Vec<_>) =
         options(attribute).into_iter().partition(|option| is_named(option, "tags"));
-    let others: Vec<_> = others.iter().map(|option| text_of(option)).collect();
+    let others: Vec<_> =
+        others.iter().filter(|option| !is_loop(option)).map(|option| text_of(option)).collect();
     last_word(attribute.path()) == "invalidates"
         && is_unconditional(attribute)
         && matches!(&tags[..], [only] if list_in(only).is_some())
@@ -135,7 +147,9 @@ impl Insertion {
         let inner = if starts_attribute { format!("{indent}{INDENT}") } else { indent.to_owned() };
         let mut text = Wrapped { text: String::new(), column: width_of(before), indent: inner };
         match &self.shape {
-            Shape::Attribute { path, option } => return self.attribute(path, option.as_deref(), indent),
+            Shape::Attribute { path, loops, option } => {
+                return self.attribute(path, loops, option.as_deref(), indent);
+            }
             Shape::Options => text.add_list(("(tags = [", "])"), &self.tags, after, ""),
             Shape::Option(end) => text.add_after(*end, ("tags = [", "]"), &self.tags, after),
             Shape::Tags(end) => text.add_after(*end, ("", ""), &self.tags, after),
@@ -143,17 +157,50 @@ impl Insertion {
         text.text
     }
 
-    fn attribute(&self, path: &str, option: Option<&str>, indent: &str) -> String {
+    fn attribute(
+        &self,
+        path: &str,
+        loops: &BTreeMap<String, Vec<String>>,
+        option: Option<&str>,
+        indent: &str,
+    ) -> String {
         let last = option.map(|option| format!(", {option}")).unwrap_or_default();
-        let line = format!("#[{path}(tags = [{}]{last})]", self.tags.join(", "));
+        let targets = Targets { tags: self.tags.clone(), loops: loops.clone() };
+        let line = format!("#[{path}({}{last})]", targets.lines().join(", "));
         if width_of(indent) + width_of(&line) <= WIDTH {
             return format!("{line}\n{indent}");
         }
+        if loops.is_empty() {
+            return format!("#[{path}(tags = {}{last})]\n{indent}", tall_list(&self.tags, indent));
+        }
         let inner = format!("{indent}{INDENT}");
-        let mut tags = Wrapped { text: String::new(), column: width_of(&inner), indent: inner.clone() };
-        tags.add_list(("", ""), &self.tags, ",", "");
-        format!("#[{path}(tags = [\n{inner}{},\n{indent}]{last})]\n{indent}", tags.text)
+        let mut lines = Vec::new();
+        if !self.tags.is_empty() {
+            lines.push(line_with_list("tags = ", &self.tags, ",", &inner));
+        }
+        for (head, tags) in loops {
+            lines.push(line_with_list(&format!("{head} {{ tags = "), tags, " },", &inner));
+        }
+        lines.extend(option.map(|option| format!("{inner}{option},")));
+        format!("#[{path}(\n{}\n{indent})]\n{indent}", lines.join("\n"))
     }
+}
+
+fn line_with_list(before: &str, tags: &[String], after: &str, indent: &str) -> String {
+    let line = format!("{indent}{before}[{}]{after}", tags.join(", "));
+    if width_of(&line) <= WIDTH {
+        line
+    } else {
+        format!("{indent}{before}{}{after}", tall_list(tags, indent))
+    }
+}
+
+/// A list whose brackets are not on the lines of its tags.
+fn tall_list(tags: &[String], indent: &str) -> String {
+    let inner = format!("{indent}{INDENT}");
+    let mut lines = Wrapped { text: String::new(), column: width_of(&inner), indent: inner.clone() };
+    lines.add_list(("", ""), tags, ",", "");
+    format!("[\n{inner}{},\n{indent}]", lines.text)
 }
 
 /// Text that continues on a new line where it would get too wide.

@@ -28,6 +28,10 @@ pub(super) fn is_named(option: &[TokenTree], name: &str) -> bool {
     matches!(option, [TokenTree::Ident(own), TokenTree::Punct(sign), ..] if own == name && sign.as_char() == '=')
 }
 
+pub(super) fn is_loop(option: &[TokenTree]) -> bool {
+    matches!(option.first(), Some(TokenTree::Ident(word)) if word == "for")
+}
+
 pub(super) fn is_at_commit(option: &[TokenTree]) -> bool {
     is_named(option, "at") && matches!(option.get(2), Some(TokenTree::Ident(word)) if word == "commit")
 }

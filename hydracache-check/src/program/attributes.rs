@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use hydracache_runtime::check_support::{is_computed, tags_of_write};
 use hydracache_runtime::{CallSite, EntityDescriptor, Invalidator, Registry};
 
+use super::loops::tags_in_loops;
 use super::tags::SchemaTags;
 use crate::queries::effects::{Effects, Invalidation};
 use crate::schema::Schema;
@@ -63,6 +64,18 @@ impl Attributes {
         for (path, table) in &schema.entity_tables {
             let entity = entity_of_type(path, &self.entities);
             self.orm_tables.extend(entity.map(|entity| (entity.entity(), table.clone())));
+        }
+        self
+    }
+
+    /// The registry has the tags in a loop, but not its list.
+    pub(super) fn with_loops(mut self, source: &Source, schema_tags: &SchemaTags) -> Self {
+        for (&id, write) in &mut self.writes {
+            let mut in_loops = tags_in_loops(&source.functions[id]);
+            in_loops
+                .retain(|(written, _)| write.tags.contains(written) && schema_tags.parse(written).is_some());
+            write.tags.retain(|tag| in_loops.iter().all(|(written, _)| tag != written));
+            write.tags.extend(in_loops.into_iter().map(|(_, tag)| tag));
         }
         self
     }

@@ -6,6 +6,7 @@
 use std::collections::BTreeSet;
 
 use super::graph::{Graph, reachable};
+use super::layers;
 use crate::queries::completion::{Connection, DbCacheTransaction, Execution, Transaction};
 use crate::queries::effects::Effects;
 use crate::source::{FunctionId, Source};
@@ -26,8 +27,7 @@ pub(crate) struct Commits<'a> {
     returning: BTreeSet<FunctionId>,
     /// The functions that commit for their caller, or around its closure.
     finishing: BTreeSet<FunctionId>,
-    /// The functions that use a parameter of an unknown type as a connection. It may be a layer's
-    /// transaction.
+    /// The functions with a connection that may be a layer's transaction.
     with_handle: BTreeSet<FunctionId>,
     certainly_inside: BTreeSet<FunctionId>,
     possibly_inside: BTreeSet<FunctionId>,
@@ -70,6 +70,7 @@ impl<'a> Commits<'a> {
             ),
             has_hook: all().any(|id| part(id).installs_hook),
         };
+        commits.with_handle.extend(layers::users(source, effects, graph));
         commits.add_inside(graph);
         commits
     }

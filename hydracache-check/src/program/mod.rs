@@ -5,6 +5,8 @@
 //! | `attributes.rs` | finds the function of each linked attribute, and what each function invalidates |
 //! | `graph.rs` | who calls whom |
 //! | `commits.rs` | who commits for whom |
+//! | `layers.rs` | who may have a layer's transaction |
+//! | `loops.rs` | reads and spells the loops that the fix mode writes |
 //! | `tags.rs` | tells the tags of the fix mode from tags by hand |
 //! | `reads.rs` | the queries of each cached function, including those of its helpers |
 //! | `values.rs` | follows a binding up through helpers |
@@ -13,6 +15,8 @@
 mod attributes;
 mod commits;
 mod graph;
+mod layers;
+mod loops;
 mod names;
 mod reads;
 mod tags;
@@ -27,6 +31,7 @@ use self::commits::Commits;
 pub(crate) use self::commits::Lending;
 use self::graph::Graph;
 pub(crate) use self::graph::reachable;
+pub(crate) use self::loops::{Targets, tags_in_loops};
 use self::names::Names;
 pub(crate) use self::reads::Read;
 use self::tags::SchemaTags;
@@ -64,8 +69,9 @@ pub(crate) enum Moment<'t> {
 
 impl<'a> Program<'a> {
     pub(crate) fn join(source: &'a Source, schema: &'a Schema, effects: &'a [Effects]) -> Self {
-        let attributes = Attributes::of(source, effects).with_orm_tables(schema);
         let schema_tags = SchemaTags::of(schema, effects);
+        let attributes =
+            Attributes::of(source, effects).with_orm_tables(schema).with_loops(source, &schema_tags);
         let graph = Graph::of(source, effects, &attributes, &schema_tags);
         let commits = Commits::of(source, effects, &graph);
         let reads = reads::of(effects, &attributes, &schema_tags);

@@ -57,7 +57,7 @@ impl Program<'_> {
         let mut ids = BTreeSet::new();
         for binding in bindings {
             let values = self.values_in(function, binding)?;
-            if !binding.is_exact || values.iter().any(|value| value.of_type.id().is_none()) {
+            if !binding.is_exact || !values.iter().all(Value::is_id_for_attribute) {
                 return None;
             }
             ids.extend(values.iter().cloned());

@@ -12,6 +12,9 @@ use crate::source::{FunctionId, ItemPath};
 /// The placeholder for what a function returns.
 pub(crate) const RESULT: &str = "result";
 
+/// The step in a path from a list to each of its elements, as in `lines.*.product`.
+pub(crate) const ELEMENT: &str = "*";
+
 /// The binding of each column that has one.
 pub(crate) type Bindings = BTreeMap<String, Binding>;
 
@@ -32,7 +35,7 @@ pub(crate) struct Binding {
 /// What a placeholder in a function's attribute can refer to.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(crate) struct Value {
-    /// An argument or [`RESULT`], and then the fields.
+    /// An argument or [`RESULT`], and then the fields and [`ELEMENT`]s.
     pub(crate) path: Vec<String>,
     pub(crate) of_type: Type,
     /// The position and the type of the argument. `None` for the result, and for a part of a pattern.
@@ -50,6 +53,8 @@ pub(crate) enum Type {
     /// One of the program's structs. It has an id if it only wraps that id, and derives `KeySegment`.
     Struct(ItemPath, Option<Id>),
     Tuple(Vec<Type>),
+    /// A slice, an array, a `Vec` or a set.
+    List(Box<Type>),
     /// An extractor of a web framework, such as `Path<i64>`.
     Extractor(Box<Type>),
     Other,
@@ -92,6 +97,18 @@ impl Value {
     pub(crate) fn is_result(&self) -> bool {
         self.path[0] == RESULT
     }
+
+    pub(crate) fn is_in_list(&self) -> bool {
+        self.path.iter().any(|step| step == ELEMENT)
+    }
+
+    /// Whether an attribute can have it as an id. An attribute has no nested loops, and skips a loop that
+    /// mentions `result` if the function fails.
+    pub(crate) fn is_id_for_attribute(&self) -> bool {
+        let loops = self.path.iter().filter(|step| *step == ELEMENT).count();
+        let is_reachable = loops == 0 || (loops == 1 && self.path.iter().all(|step| step != RESULT));
+        is_reachable && self.of_type.id().is_some()
+    }
 }
 
 impl Type {
@@ -99,7 +116,7 @@ impl Type {
         match self {
             Self::Id(id) | Self::Optional(id) => Some(*id),
             Self::Struct(_, id) => *id,
-            Self::Tuple(_) | Self::Extractor(_) | Self::Other => None,
+            Self::Tuple(_) | Self::List(_) | Self::Extractor(_) | Self::Other => None,
         }
     }
 

@@ -70,6 +70,7 @@ pub(crate) struct Transaction {
     pub(crate) runs_on_handle: bool,
     /// The name of each call that gets such a `&mut`, and the position of that argument.
     pub(crate) handles_lent_to: BTreeSet<(String, usize)>,
+    pub(crate) shared: Shared,
     /// It mentions `CommitHook`, with which a blocking write invalidates at Diesel's commit.
     pub(crate) installs_hook: bool,
 }
@@ -91,4 +92,19 @@ pub(crate) enum Connection {
 pub(crate) enum DbCacheTransaction {
     Argument(String),
     Begun(String),
+}
+
+/// The signs of a transaction that a layer shares with a handler. A number is the position of a parameter.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Shared {
+    /// The parameters that a layer may have made, and whose types show no database.
+    pub(crate) unknown: BTreeSet<usize>,
+    /// Each parameter on which it may run a query, and the method that would do so.
+    pub(crate) queries: BTreeSet<(usize, String)>,
+    /// Each parameter that it passes on, with the callee's name and parameter.
+    pub(crate) lends: BTreeSet<(usize, String, usize)>,
+    /// It has a call such as `extensions.get()`.
+    pub(crate) looks_up: bool,
+    /// Such a call asks for a transaction, or it uses a task-local variable with one.
+    pub(crate) finds_transaction: bool,
 }

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::join;
 use crate::comparison::{Additions, Finding, Obstacle};
 use crate::edit::{self, Places, Refusal, Unwritable};
-use crate::program::Program;
+use crate::program::{Program, Targets};
 use crate::queries::completion::DbCacheTransaction;
 use crate::queries::effects::Kind;
 use crate::source::FunctionId;
@@ -130,9 +130,7 @@ impl Advice<'_> {
         let function = self.finding.function;
         let name = self.name(function);
         let mut targets: Vec<_> = additions.functions.iter().map(|path| format!("all({path})")).collect();
-        if !additions.tags.is_empty() {
-            targets.push(format!("tags = [{}]", literals(&additions.tags)));
-        }
+        targets.extend(Targets::of(&additions.tags).lines());
         let path = self.places.path_of_attribute(function);
         let plain = format!("`#[{path}({})]`", targets.join(", "));
         let own = format!("`#[{path}({})]`", edit::options_of_new_attribute(self.program, function, targets));

@@ -4,6 +4,7 @@ use hydracache::Runtime;
 
 use crate::editing::Checkout;
 use crate::programs::blog_fixed::{self, Edit};
+use crate::programs::sqlx;
 use crate::project::{Project, assert_cases, assert_contains, failures, pairs, program};
 
 const BLOG: &str = include_str!("programs/blog.rs");
@@ -19,7 +20,8 @@ fn the_fix_mode_writes_the_ids_that_it_can_prove() {
 
 #[test]
 fn an_exact_tag_invalidates_only_its_own_entry() {
-    let writes: [fn(); 3] = [
+    let writes: [fn(); 4] = [
+        || blog_fixed::retitle_all(vec![Edit { article: 2 }, Edit { article: 0 }]),
         || blog_fixed::retitle(&Edit { article: 0 }, 1),
         || blog_fixed::retract(0),
         || assert_eq!(blog_fixed::publish("new"), Ok(0)),
@@ -34,6 +36,16 @@ fn an_exact_tag_invalidates_only_its_own_entry() {
         blog_fixed::remarks(7);
         blog_fixed::answer(1, 2);
         assert!(blog_fixed::remarks::peek(7).is_none());
+    });
+}
+
+#[test]
+fn an_insert_that_ends_without_its_id_invalidates_a_missing_row() {
+    Runtime::isolated().sync_scope(|| {
+        assert_eq!(blog_fixed::title(0), None);
+        sqlx::TIMES_OUT.set(true);
+        assert_eq!(blog_fixed::publish("new"), Err(()));
+        assert_eq!(blog_fixed::title::peek(0), None);
     });
 }
 
@@ -68,6 +80,14 @@ fn each_run_proves_a_written_id_again() {
         (".bind(edit.article) => .bind(edit.article + 1)", "articles.id"),
         ("title = ? where id = ? => title = ? where author = ?", "articles.id"),
         ("retitle(edit: &Edit => retitle(edit: &mut Edit", "articles.id"),
+        ("for edit in edits { => for edit in load(edits) {", "articles.id"),
+        ("retitle_all(edits: => retitle_all(mut edits:", "articles.id"),
+        (
+            "for id in r#type { => for (id, _) in &readers.0 {",
+            "articles.id:{each.0} remarks.article:{each.0}",
+        ),
+        // Another loop is its author's business.
+        ("for each in edits.iter() { => for each in load(&edits) {", ""),
         // The read changes.
         ("load_remarks(article) => load_remarks(article + 1)", "remarks.rows"),
         ("from remarks where article = ? => from remarks where article = ? or id = 1", "remarks.rows"),

@@ -10,6 +10,7 @@ mod exceptions;
 mod fixes;
 mod handed_on;
 mod ids;
+mod layers;
 mod layouts;
 mod lookups;
 mod orm;

@@ -5,9 +5,10 @@
 use syn::visit::Visit;
 use syn::{Block, Expr, Stmt};
 
+use super::borrows::Declared;
 use super::picks::Picks;
 use super::scope::Scope;
-use crate::source::{last_word, name_of};
+use crate::source::last_word;
 use crate::tokens::HOLE;
 
 /// Each variant is parsed, and each choice multiplies their number.
@@ -56,15 +57,6 @@ impl Scope<'_> {
         let mut branches = Vec::new();
         add_branches(choice, &mut branches)?;
         self.text_of(self.pick(&branches)?)
-    }
-}
-
-#[derive(Default)]
-struct Declared(Vec<String>);
-
-impl Visit<'_> for Declared {
-    fn visit_pat_ident(&mut self, variable: &syn::PatIdent) {
-        self.0.push(name_of(&variable.ident));
     }
 }
 

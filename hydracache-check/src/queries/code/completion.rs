@@ -3,25 +3,33 @@
 use super::closures::{Parameters, is_code};
 use super::connections::{Connections, foreign_names};
 use super::fields::Fields;
+use super::layers::Layers;
 use super::scope::{Scope, Types, has_type};
 use super::tasks::{is_closure_type, is_future_type, may_run_statements};
 use super::transactions;
 use crate::queries::completion::{Completion, Execution};
-use crate::source::ItemPath;
+use crate::source::{ItemPath, Source};
 
 /// What has been found out about types and callees, for all bodies.
 #[derive(Default)]
 pub(super) struct Known {
     connections: Connections,
+    layers: Layers,
     local_errors: Fields<bool>,
     prepared_statements: Fields<bool>,
     pub(super) parameters: Parameters,
 }
 
+impl Known {
+    pub(super) fn of(source: &Source) -> Self {
+        Self { layers: Layers::of(source), ..Self::default() }
+    }
+}
+
 /// `scope` must have only the parameters. The walk through the body adds the tasks and loops.
 pub(super) fn read(scope: &Scope, known: &Known) -> Completion {
     let returned = scope.returned_types();
-    let transaction = transactions::read(scope, &returned, &known.connections);
+    let transaction = transactions::read(scope, &returned, &known.connections, &known.layers);
     Completion {
         execution: execution(scope, &returned, transaction.prepares_statement, known),
         transaction,

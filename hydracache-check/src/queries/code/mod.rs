@@ -13,6 +13,7 @@
 //! | `manual.rs` | what a manual invalidation covers |
 //! | `fields.rs` | what the program's types contain |
 //! | `connections.rs`, `borrows.rs`, `handles.rs`, `transactions.rs` | who has a transaction, and who commits it |
+//! | `layers.rs` | which handler may have a layer's transaction |
 //! | `tasks.rs`, `closures.rs` | which code runs apart from its function |
 //! | `completion.rs` | whether a function runs its statements |
 //! | `body/` | walks a body, and asks the others |
@@ -29,6 +30,7 @@ mod expressions;
 mod fields;
 mod handles;
 mod index;
+mod layers;
 mod manual;
 mod picks;
 mod scope;
@@ -44,7 +46,7 @@ use crate::source::Source;
 
 pub(super) fn read(source: &Source, schema: &Schema) -> Vec<Effects> {
     let index = Index::of(source);
-    let known = completion::Known::default();
+    let known = completion::Known::of(source);
     let mut all = body::read_all(&index, schema, &known);
     // Their users have these statements. As its own write, a constant would need its own invalidation.
     for constant in index.inlined.take() {

@@ -7,6 +7,7 @@ use syn::{Expr, ExprClosure, Token};
 use super::borrows::{variable_of, variables_in};
 use super::connections::{Connections, is_of_db_cache};
 use super::handles::{Handles, Holds, positions_of, runs_query};
+use super::layers::{Layers, Sharing};
 use super::scope::{Scope, Types};
 use crate::queries::completion::{Connection, DbCacheTransaction, Transaction};
 use crate::queries::effects::Names;
@@ -16,8 +17,13 @@ use crate::tokens;
 type Arguments = Punctuated<Expr, Token![,]>;
 
 /// `scope` must have only the parameters.
-pub(super) fn read(scope: &Scope, returned: &Types, connections: &Connections) -> Transaction {
-    let mut walk = Walk::default();
+pub(super) fn read(
+    scope: &Scope,
+    returned: &Types,
+    connections: &Connections,
+    layers: &Layers,
+) -> Transaction {
+    let mut walk = Walk::new(Sharing::of(scope, layers, connections));
     for parameter in &scope.variables {
         let connection = connections.of_parameter(scope, parameter);
         walk.found.takes = walk.found.takes.max(connection);
@@ -37,7 +43,7 @@ pub(super) fn read(scope: &Scope, returned: &Types, connections: &Connections) -
     }
     walk.visit_block(&scope.function.body);
 
-    let mut found = walk.found;
+    let mut found = Transaction { shared: walk.sharing.finish(), ..walk.found };
     let may_have_one = found.begins || !found.commits;
     found.is_returned = may_have_one && connections.in_types(scope, returned) == Connection::Transaction;
     found
@@ -52,12 +58,12 @@ pub(super) fn begins_transaction(method: &str) -> bool {
         || method.starts_with("transaction_")
 }
 
-#[derive(Default)]
-struct Walk {
+struct Walk<'a> {
     found: Transaction,
     /// The variables that hold the caller's connection.
     taken: Names,
     handles: Handles,
+    sharing: Sharing<'a>,
     /// The calls so far, each with a variable that it gets.
     calls: Vec<(String, String)>,
     /// Each variable that wraps another, as after `let work = Work::new(&mut tx)`.
@@ -68,8 +74,22 @@ struct Walk {
     declared: Option<String>,
 }
 
-impl Walk {
+impl<'a> Walk<'a> {
+    fn new(sharing: Sharing<'a>) -> Self {
+        Self {
+            found: Transaction::default(),
+            taken: Names::new(),
+            handles: Handles::default(),
+            sharing,
+            calls: Vec::new(),
+            wrappers: Vec::new(),
+            begun_in_sql: None,
+            declared: None,
+        }
+    }
+
     fn add_call(&mut self, name: &str, receiver: Option<&Expr>, arguments: &Arguments) {
+        self.sharing.add_call(name, usize::from(receiver.is_some()), arguments.iter());
         for variable in receiver.into_iter().chain(arguments).flat_map(variables_in) {
             if self.taken.contains(&variable) {
                 self.found.passed_to.insert(name.to_owned());
@@ -195,12 +215,13 @@ impl Walk {
     }
 }
 
-impl Visit<'_> for Walk {
+impl Visit<'_> for Walk<'_> {
     fn visit_local(&mut self, local: &syn::Local) {
         self.declared = variable_of(&local.pat);
         local.init.iter().for_each(|init| self.visit_local_init(init));
         let holds = local.init.as_ref().map_or(Holds::Nothing, |init| self.handles.held_by(&init.expr));
         self.visit_pat(&local.pat);
+        local.init.iter().for_each(|init| self.sharing.add_let(&local.pat, &init.expr));
         if let (Some(variable), Some(init)) = (variable_of(&local.pat), &local.init) {
             self.add_wrapper(&variable, &init.expr);
             self.handles.0.push((variable, holds));
@@ -220,11 +241,19 @@ impl Visit<'_> for Walk {
         }
     }
 
+    fn visit_expr_await(&mut self, future: &syn::ExprAwait) {
+        self.visit_expr(&future.base);
+        if let Expr::MethodCall(call) = &*future.base {
+            self.sharing.add_awaited(call);
+        }
+    }
+
     fn visit_expr_method_call(&mut self, call: &syn::ExprMethodCall) {
         self.visit_expr(&call.receiver);
         let calls = self.calls.len();
         call.args.iter().for_each(|argument| self.visit_expr(argument));
         let name = name_of(&call.method);
+        self.sharing.add_method_call(&name, call);
         self.add_begin(&name, true, &call.args, calls);
         self.add_call(&name, Some(&call.receiver), &call.args);
     }
@@ -240,6 +269,7 @@ impl Visit<'_> for Walk {
     }
 
     fn visit_path(&mut self, path: &syn::Path) {
+        self.sharing.add_path(path);
         self.found.installs_hook |= path.segments.iter().any(|segment| segment.ident == "CommitHook");
     }
 

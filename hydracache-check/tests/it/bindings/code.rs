@@ -22,6 +22,34 @@ fn in_body(body: &str) -> String {
 }
 
 #[test]
+fn a_loop_over_an_argument_binds_each_element() {
+    let cases = [
+        ("fn f(all: &[i64]) { for x in all { RUN(x); } }", "all.*"),
+        ("fn f(all: Vec<i64>) { for &x in &all { RUN(x); } }", "all.*"),
+        ("fn f(all: &HashSet<i64>) { for x in all.iter().copied() { RUN(x); } }", "all.*"),
+        ("fn f(all: [FanId; 2]) { for (_, x) in all.into_iter().enumerate() { RUN(x); } }", "all.*"),
+        ("fn f(all: Vec<Like>) { for Like { post, .. } in all { RUN(post.id); } }", "all.*.post.id"),
+        ("fn f(Json(all): Json<Vec<i64>>) { for x in all { RUN(x); } }", "all.*"),
+        ("fn g(x: i64) { RUN(x); } fn f(all: &[Like]) { for like in all { g(like.fan); } }", "all.*.fan"),
+        ("fn g(all: &[i64]) { for x in all { RUN(x); } } fn f(ids: Vec<i64>) { g(&ids); }", "ids.*"),
+        ("fn f(all: &[i64], a: i64) { for x in all { RUN(x); } RUN(a); }", "a+all.*"),
+        ("fn f(all: &[i64]) { for (x, _) in all.iter().enumerate() { RUN(x); } }", ""),
+        ("fn f(all: &[i64]) { for x in all.iter().map(next) { RUN(x); } }", ""),
+        ("fn f(all: &[i64]) { for x in all.iter().chain(more) { RUN(x); } }", ""),
+        ("fn f(all: Vec<i64>) { for mut x in all { RUN(x); } }", ""),
+        ("fn f(all: &mut Vec<i64>) { for x in all.iter() { RUN(x); } }", ""),
+        ("fn f(all: &[i64]) { let all = load(all); for x in all { RUN(x); } }", ""),
+        ("fn f(all: &[Bare]) { for x in all { RUN(x); } }", ""),
+        ("fn f(all: &[u8]) { for x in all { RUN(x); } }", ""),
+        ("fn f(all: &[i64]) { RUN(all); }", ""),
+        // An attribute has no nested loops, and runs one that mentions `result` after the function.
+        ("fn f(all: &[Vec<i64>]) { for some in all { for x in some { RUN(x); } } }", ""),
+        ("struct Job { result: Vec<i64> } fn f(job: &Job) { for x in &job.result { RUN(x); } }", ""),
+    ];
+    assert_cases(&cases, ids);
+}
+
+#[test]
 fn a_binding_passes_through_variables_and_patterns() {
     let cases = [
         ("RUN(&a)", "a"),

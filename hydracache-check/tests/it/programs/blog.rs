@@ -105,3 +105,21 @@ fn add_label(label: Label) {
 fn remove_label(name: &str) {
     query("delete from labels where name = ?").bind(name).execute();
 }
+
+pub(crate) fn retitle_all(edits: Vec<Edit>) {
+    for edit in edits {
+        query("update articles set title = 'new' where id = ?").bind(edit.article).execute();
+    }
+}
+
+fn purge(article: i64, r#type: &[i64], readers: &Readers) {
+    query("delete from remarks where article = ?").bind(article).execute();
+    for id in r#type {
+        query("delete from articles where id = ?").bind(id).execute();
+    }
+    for (tenant, reader) in &readers.0 {
+        query("insert into stars (tenant, reader) values (?, ?)").bind(tenant).bind(reader).execute();
+    }
+}
+
+struct Readers(Vec<(i64, i64)>);

@@ -19,7 +19,7 @@ pub(crate) struct Edit {
     pub(crate) article: i32,
 }
 
-#[cached(tags = ["articles.id:{id}"])]
+#[cached(tags = ["articles.id:?", "articles.id:{id}"])]
 pub(crate) fn title(id: i64) -> Option<String> {
     query("select title from articles where id = ?").bind(id).fetch()
 }
@@ -115,3 +115,27 @@ fn add_label(label: Label) {
 fn remove_label(name: &str) {
     query("delete from labels where name = ?").bind(name).execute();
 }
+
+#[hydracache::invalidates(for each in edits.iter() { tags = ["articles.id:{each.article}"] })]
+pub(crate) fn retitle_all(edits: Vec<Edit>) {
+    for edit in edits {
+        query("update articles set title = 'new' where id = ?").bind(edit.article).execute();
+    }
+}
+
+#[hydracache::invalidates(
+    tags = ["remarks.article:{article}"],
+    for each in r#type.iter() { tags = ["articles.id:{each}", "remarks.article:{each}"] },
+    for each in readers.0.iter() { tags = ["stars.reader:{each.1}", "stars.tenant:{each.0}"] },
+)]
+fn purge(article: i64, r#type: &[i64], readers: &Readers) {
+    query("delete from remarks where article = ?").bind(article).execute();
+    for id in r#type {
+        query("delete from articles where id = ?").bind(id).execute();
+    }
+    for (tenant, reader) in &readers.0 {
+        query("insert into stars (tenant, reader) values (?, ?)").bind(tenant).bind(reader).execute();
+    }
+}
+
+struct Readers(Vec<(i64, i64)>);

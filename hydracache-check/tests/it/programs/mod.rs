@@ -20,7 +20,7 @@ mod ovens;
 mod shelf;
 mod songs;
 mod split;
-mod sqlx;
+pub(crate) mod sqlx;
 mod untagged;
 mod worker;
 

@@ -2,6 +2,13 @@
 
 #![allow(clippy::unused_self, clippy::unnecessary_wraps, reason = "sqlx has these signatures")]
 
+use std::cell::Cell;
+
+thread_local! {
+    /// Makes `fetch_one` fail, as if its answer were lost after the commit.
+    pub(crate) static TIMES_OUT: Cell<bool> = const { Cell::new(false) };
+}
+
 pub(super) struct Query;
 
 pub(super) fn query(_sql: &str) -> Query {
@@ -24,6 +31,6 @@ impl Query {
     }
 
     pub(super) fn fetch_one<T: Default>(self) -> Result<T, ()> {
-        Ok(T::default())
+        if TIMES_OUT.get() { Err(()) } else { Ok(T::default()) }
     }
 }

@@ -8,7 +8,7 @@ struct Post {
     views: i64,
 }
 
-#[cached(skip(db), ttl = "5m", tags = ["posts.id:{id}"])]
+#[cached(skip(db), ttl = "5m", tags = ["posts.id:?", "posts.id:{id}"])]
 async fn post(db: &SqlitePool, id: i64) -> sqlx::Result<Option<Post>> {
     let query = sqlx::query_as("select id, title, views from posts where id = $1").bind(id);
     Ok(query.fetch_optional(db).await?.map(|(id, title, views)| Post { id, title, views }))

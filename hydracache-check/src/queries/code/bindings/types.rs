@@ -26,7 +26,7 @@ impl<'a> Scope<'a> {
             | syn::Type::Paren(syn::TypeParen { elem, .. })
             | syn::Type::Group(syn::TypeGroup { elem, .. }) => nested(elem),
             syn::Type::Slice(syn::TypeSlice { elem, .. }) | syn::Type::Array(syn::TypeArray { elem, .. }) => {
-                Some(list_of(elem))
+                Some(list_of(elem, nested(elem)))
             }
             syn::Type::Tuple(tuple) => tuple.elems.iter().map(nested).collect::<Option<_>>().map(Type::Tuple),
             syn::Type::Path(named) if named.qself.is_none() => self.named_type(module, &named.path, depth),
@@ -42,7 +42,7 @@ impl<'a> Scope<'a> {
                 return Some(Type::Id(Id::Integer));
             }
             ("str" | "String", _) => return Some(Type::Id(Id::Text)),
-            ("Vec", Some(element)) => return Some(list_of(element)),
+            ("Vec", Some(element)) => return Some(list_of(element, inner(element))),
             ("Arc" | "Box" | "Cow" | "Rc", Some(pointee)) => return inner(pointee),
             // For other types, `Some` may add a mark to the tag.
             ("Option", Some(some)) => {
@@ -60,6 +60,9 @@ impl<'a> Scope<'a> {
                 Some(Type::Struct(path, self.wrapped_id(module, declared, depth)))
             }
             (None, None) if name == "Uuid" => Some(Type::Id(Id::Uuid)),
+            (None, Some(element)) if name == "BTreeSet" || name == "HashSet" => {
+                Some(Type::List(Box::new(inner(element)?)))
+            }
             (None, Some(extracted)) if EXTRACTORS.contains(&&*name) => {
                 Some(Type::Extractor(Box::new(inner(extracted)?)))
             }
@@ -133,10 +136,11 @@ pub(super) fn derives(declared: &ItemStruct, name: &str) -> bool {
     tokens.any(|token| matches!(token, proc_macro2::TokenTree::Ident(derived) if derived == name))
 }
 
-fn list_of(element: &syn::Type) -> Type {
-    match element {
-        syn::Type::Path(named) if named.path.is_ident("u8") => Type::Id(Id::Bytes),
-        _ => Type::Other,
+fn list_of(written: &syn::Type, element: Option<Type>) -> Type {
+    match (written, element) {
+        (syn::Type::Path(named), _) if named.path.is_ident("u8") => Type::Id(Id::Bytes),
+        (_, Some(element)) => Type::List(Box::new(element)),
+        (_, None) => Type::Other,
     }
 }
 

@@ -4,7 +4,7 @@ use syn::{Expr, FnArg, Ident, Member, Pat, Receiver, ReceiverKind, UnOp};
 
 use super::types::EXTRACTORS;
 use super::wrapped_in;
-use crate::queries::bindings::{Id, RESULT, Type, Value};
+use crate::queries::bindings::{ELEMENT, Id, RESULT, Type, Value};
 use crate::queries::code::scope::Scope;
 use crate::source::{last_word, name_of};
 
@@ -58,6 +58,21 @@ impl Scope<'_> {
             }
             _ => self.value_of(expr).map(|value| self.held_in(pattern, value)).unwrap_or_default(),
         }
+    }
+
+    /// What the variables of a `for` loop hold, if it goes through an argument.
+    pub(in crate::queries::code) fn held_in_loop(&self, pattern: &Pat, elements: &Expr) -> Held {
+        if let (Expr::MethodCall(call), Pat::Tuple(pair)) = (elements, pattern)
+            && call.method == "enumerate"
+            && pair.elems.len() == 2
+        {
+            return self.held_in_loop(&pair.elems[1], &call.receiver);
+        }
+        let Some(mut value) = self.value_of(without_iterators(elements)) else { return Held::new() };
+        let Type::List(element) = value.of_type else { return Held::new() };
+        value.of_type = *element;
+        value.path.push(ELEMENT.to_owned());
+        self.held_in(pattern, value)
     }
 
     fn held_in(&self, pattern: &Pat, value: Value) -> Held {
@@ -137,6 +152,18 @@ pub(super) fn is_written_out(name: &Ident) -> bool {
     let span = name.span();
     // The width is cheaper to get than the text.
     span.end().column > span.start().column + 1 || span.source_text().as_deref() != Some("!")
+}
+
+/// `ids` for `ids.iter().copied()`.
+fn without_iterators(expr: &Expr) -> &Expr {
+    match expr {
+        Expr::MethodCall(call)
+            if matches!(&*name_of(&call.method), "cloned" | "copied" | "into_iter" | "iter") =>
+        {
+            without_iterators(&call.receiver)
+        }
+        _ => expr,
+    }
 }
 
 fn is_immutable(receiver: &Receiver) -> bool {

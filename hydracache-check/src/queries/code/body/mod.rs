@@ -165,10 +165,7 @@ impl<'a> Body<'a> {
                 choice.arms.iter().for_each(|arm| self.visit_arm_of(&choice.expr, arm));
             }
             Expr::While(_) => self.in_scope(|body| visit::visit_expr(body, expr)),
-            Expr::ForLoop(each) => self.in_scope(|body| {
-                body.visit_binding(&each.pat, &each.expr);
-                body.visit_block(&each.body);
-            }),
+            Expr::ForLoop(each) => self.in_scope(|body| body.visit_for(each)),
             Expr::Closure(closure) => self.in_scope(|body| {
                 closure.inputs.iter().for_each(|input| body.scope.declare(input, &Types::new()));
                 body.visit_handed_on(&closure.body);
@@ -184,6 +181,14 @@ impl<'a> Body<'a> {
         self.visit_binding(pattern, value);
         self.scope.hold(held, first);
         self.runs.add_let(pattern, value, begun, &mut self.scope);
+    }
+
+    fn visit_for(&mut self, each: &syn::ExprForLoop) {
+        let first = self.scope.variables.len();
+        let held = self.scope.held_in_loop(&each.pat, &each.expr);
+        self.visit_binding(&each.pat, &each.expr);
+        self.scope.hold(held, first);
+        self.visit_block(&each.body);
     }
 
     fn visit_arm_of(&mut self, matched: &Expr, arm: &syn::Arm) {

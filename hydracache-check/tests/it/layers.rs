@@ -1,0 +1,70 @@
+//! Transactions that a layer shares with a handler, and commits after it.
+
+use crate::placement::places;
+use crate::project::assert_cases;
+
+fn places_of(code: &str) -> String {
+    let code = code.replace("QUERY", r#"sqlx::query("delete from boats")"#);
+    places(&code.replace("SQL", r#""delete from boats""#))
+}
+
+#[test]
+fn a_handler_that_queries_an_unknown_argument_is_refused() {
+    let cases = [
+        "async fn f(work: layer::Work) { QUERY.execute(&work).await; }",
+        "async fn f(Extension(work): Extension<Arc<layer::Work>>) { QUERY.execute(work.as_ref()).await; }",
+        "async fn f(work: layer::Work) { let mut db = work.lock().await; QUERY.execute(&mut *db).await; }",
+        "async fn f(work: layer::Work) { QUERY.execute(&mut *work.0.lock().await).await; }",
+        "async fn f(work: layer::Work) { work.execute(SQL, &[]).await; }",
+        "async fn f(work: layer::Work) { Statement::from_string(SQL).exec(&*work).await; }",
+        "struct Own(layer::Work); async fn f(own: Own) { own.0.execute_unprepared(SQL).await; }",
+        "async fn inner(id: i64, db: &impl GenericClient) { db.execute(SQL, &[]).await; }
+        async fn f(work: layer::Work) { inner(1, &*work).await; }",
+        "async fn inner(db: &impl ConnectionTrait) { QUERY.execute(db).await; }
+        async fn between(db: &layer::Work) { inner(db).await; }
+        async fn f(work: layer::Work) { between(&work).await; } fn routes() { post(f); }",
+        "struct Boats; impl Boats { async fn clear(&self, db: &layer::Work) { QUERY.execute(db).await; } }
+        async fn f(State(boats): State<Boats>, work: layer::Work) { boats.clear(&work).await; }",
+    ];
+    assert_cases(&cases.map(|code| (code, "f?")), places_of);
+}
+
+#[test]
+fn a_function_that_fetches_a_transaction_is_refused() {
+    let cases = [
+        "async fn f(depot: &mut Depot) { let db = depot.obtain::<DatabaseTransaction>()?; QUERY.execute(db).await; }",
+        "async fn f(context: &Context<'_>) { let db: &Arc<DatabaseTransaction> = context.data()?; QUERY.execute(db).await; }",
+        "struct Work(Mutex<Transaction<'static, Pg>>);
+        async fn f(request: HttpRequest) { QUERY.execute(request.extensions().get::<Work>()?.lock()).await; }",
+        "fn current(depot: &Depot) -> Arc<DatabaseTransaction> { depot.obtain().cloned().unwrap() }
+        async fn f(depot: &Depot) { QUERY.execute(&*current(depot)).await; }",
+        "tokio::task_local! { static USER: i64; pub static WORK: Arc<DatabaseTransaction>; }
+        async fn f() { QUERY.execute(&*WORK.get()).await; }",
+        "async fn inner(db: &impl ConnectionTrait) { QUERY.execute(db).await; }
+        async fn f(depot: &Depot) { inner(depot.obtain::<DatabaseTransaction>()?).await; }",
+    ];
+    assert_cases(&cases.map(|code| (code, "f?")), places_of);
+}
+
+#[test]
+fn a_handler_with_a_pool_gets_the_attribute() {
+    let cases = [
+        "async fn f(Extension(db): Extension<PgPool>) { QUERY.execute(&db).await; }",
+        "type Db = Pool<Pg>; struct App { db: Db } async fn f(app: Extension<App>) { QUERY.execute(&app.db).await; }",
+        "async fn f(State(context): State<loco_rs::AppContext>) { QUERY.execute(&context.db).await; }",
+        "async fn f(db: web::Data<common::Db>) { QUERY.execute(db.as_ref()).await; }",
+        "async fn f(db: &common::Db) { QUERY.execute(db).await; }",
+        "async fn f(db: Arc<Client>) { db.execute(SQL, &[]).await; }",
+        "fn f(db: Arc<Mutex<Connection>>) { db.lock().unwrap().execute(SQL, []); }",
+        "async fn f(db: PgPool, key: String, Json(form): Json<Key>) { QUERY.execute(&db).await; files.delete(&key).await; files.insert(&form).await; }",
+        "struct Mails; impl Mails { async fn save(&self, to: &User) {} }
+        async fn f(db: PgPool, user: User, mails: Mails) { QUERY.execute(&db).await; mails.save(&user).await; seen.insert(user); }",
+        "async fn f(db: common::Db) { QUERY.execute(&db).await; } async fn main() { f(connect()).await; }",
+        "async fn f(work: layer::Work) { QUERY.execute(&work).await; work.commit().await; }",
+        "async fn f(context: &Context<'_>) { QUERY.execute(context.data::<PgPool>()?).await; }",
+        "async fn f(db: PgPool) { let paid: stripe::Transaction = http.get(url).json().await?; QUERY.execute(&db).await; }",
+        "async fn paid() -> stripe::Transaction { http.get(url).json().await } async fn f(db: PgPool) { paid().await; QUERY.execute(&db).await; }",
+        "struct Transaction; async fn f(db: PgPool) { payments.get::<Transaction>(); QUERY.execute(&db).await; }",
+    ];
+    assert_cases(&cases.map(|code| (code, "f")), places_of);
+}
