@@ -17,6 +17,8 @@ pub(super) struct Selection<'a> {
     pub(super) argument: Value,
     /// Whether the argument can be the id in an exact tag.
     is_exact: bool,
+    /// Whether the use finds at most one row, by its key.
+    by_key: bool,
 }
 
 impl<'a> Selection<'a> {
@@ -34,7 +36,13 @@ impl<'a> Selection<'a> {
                 && program.schema.has_column(&used.table, column)
             {
                 let is_exact = binding.is_exact && argument.of_type.id().is_some();
-                selections.push(Self { table: &used.table, column, argument: argument.clone(), is_exact });
+                selections.push(Self {
+                    table: &used.table,
+                    column,
+                    argument: argument.clone(),
+                    is_exact,
+                    by_key: used.by_key,
+                });
             }
         }
         selections
@@ -90,7 +98,12 @@ impl<'a> Selection<'a> {
         change: &Change,
     ) -> Option<BTreeSet<Value>> {
         let ids = program.ids_in(write, &change.bindings_of(self.column)?)?;
-        ids.iter().all(|id| self.is_spelled_like(id)).then_some(ids)
+        // In the registry, the tag in a loop would look like one with that argument.
+        let has_each = || {
+            Template::of("{each}").is_some_and(|each| each.is_argument_of(&program.source.functions[write]))
+        };
+        let is_ambiguous = ids.iter().any(Value::is_in_list) && has_each();
+        (!is_ambiguous && ids.iter().all(|id| self.is_spelled_like(id))).then_some(ids)
     }
 
     pub(super) fn is_spelled_like(&self, id: &Value) -> bool {
@@ -109,7 +122,8 @@ impl<'a> Selection<'a> {
         read: FunctionId,
         ids: &BTreeSet<Value>,
     ) -> Option<String> {
-        let is_needed = ids.iter().any(Value::is_result) && may_cache_absence(program, read);
+        let is_needed =
+            ids.iter().any(Value::is_result) && (!self.by_key || may_cache_absence(program, read));
         is_needed.then(|| format!("{}:?", self.coarse_tag()))
     }
 
@@ -134,9 +148,11 @@ impl Claim<'_, '_> {
     /// For an exact tag that is named after the schema.
     pub(super) fn is_proved(&self) -> bool {
         let of_read = self.tags_of_read();
-        let wildcard = format!("{}*", self.tag.before);
-        // Any id reaches a wildcard. Without a tag of its own, the read has one by hand on an entity.
-        if of_read.is_empty() || self.program.reads[&self.owner()].links.tags().contains(&Some(&wildcard)) {
+        let declared = self.program.reads[&self.owner()].links.tags();
+        let has_id = |id: &str| declared.contains(&Some(&format!("{}{id}", self.tag.before)));
+        // Any id reaches a wildcard, and none reaches `?`. Without a tag of its own, the read has one by hand
+        // on an entity.
+        if has_id("*") || (of_read.is_empty() && !has_id("?")) {
             return true;
         }
         Selection::all_of(self.program, self.read, self.used).iter().any(|selection| {

@@ -7,7 +7,8 @@ use std::collections::BTreeSet;
 use std::ptr;
 
 use hydracache_runtime::check_support::Row;
-use syn::{Expr, Stmt};
+use syn::visit::Visit;
+use syn::{Block, Expr, Stmt};
 
 use crate::program::{Program, Read};
 use crate::queries::effects::{Change, Kind, Use};
@@ -95,29 +96,63 @@ pub(super) fn may_cache_absence(program: &Program, id: FunctionId) -> bool {
         read.uses.iter().filter(|used| used.by_key && !is_joined_parent(program, read, used)).collect();
     // `select exists(..)` and `select count(*)` always have a row. With an ORM, only the type shows them.
     let may_be_summary = read.site.value_type().is_none_or(|name| matches!(name, "bool" | "i64" | "u64"));
-    let returns_its_row = matches!(program.source.functions[id].body.stmts.last(), Some(Stmt::Expr(last, None)) if needs_row(last));
     caches_errors
         || may_be_summary
-        || !returns_its_row
+        || !fails_without_row(program, read, &program.source.functions[id].body)
         || lookups.len() > 1
         || lookups.iter().any(|used| used.is_summarized)
         || program.reads.iter().any(|(&other, outer)| other != id && outer.follows.contains(&id))
 }
 
-/// Whether the expression is the result of a query that fails without a row.
+/// Whether the body ends with its only query, which needs a row, and has no other way to succeed.
+fn fails_without_row(program: &Program, read: &Read, body: &Block) -> bool {
+    let statements = read.body.iter().flat_map(|&id| &program.effects[id].statements);
+    let mut exits = Exits { may_succeed: false };
+    exits.visit_block(body);
+    let ends_with_row = matches!(body.stmts.last(), Some(Stmt::Expr(last, None)) if needs_row(last));
+    ends_with_row
+        && !exits.may_succeed
+        && statements.filter(|statement| !statement.uses.is_empty()).count() == 1
+}
+
+struct Exits {
+    may_succeed: bool,
+}
+
+impl Visit<'_> for Exits {
+    fn visit_expr_return(&mut self, exit: &syn::ExprReturn) {
+        self.may_succeed |= exit.expr.as_deref().and_then(|value| argument_of("Err", value)).is_none();
+    }
+}
+
+/// Whether the expression is an error if the query finds no row.
 fn needs_row(expr: &Expr) -> bool {
     match expr {
         Expr::Await(inner) => needs_row(&inner.base),
         Expr::Try(inner) => needs_row(&inner.expr),
-        Expr::Call(call) => {
-            matches!(&*call.func, Expr::Path(callee) if last_word(&callee.path) == "Ok")
-                && call.args.iter().any(needs_row)
-        }
+        Expr::Call(_) => argument_of("Ok", expr).is_some_and(returns_error),
         Expr::MethodCall(call) => match &*call.method.to_string() {
-            "fetch_one" | "first" | "get_result" | "ok_or" | "ok_or_else" | "query_one" | "query_row" => true,
+            "fetch_one" | "get_result" | "ok_or" | "ok_or_else" | "query_one" | "query_row" => true,
+            // Diesel's takes a connection, and a slice's gives an `Option`.
+            "first" => !call.args.is_empty(),
             "context" | "map" | "map_err" | "with_context" => needs_row(&call.receiver),
             _ => false,
         },
         _ => false,
     }
+}
+
+/// Whether it begins with a `?` on such an error. Without that, `Ok(error)` is a value.
+fn returns_error(expr: &Expr) -> bool {
+    match expr {
+        Expr::Try(inner) => needs_row(&inner.expr),
+        Expr::MethodCall(call) => returns_error(&call.receiver),
+        _ => false,
+    }
+}
+
+fn argument_of<'e>(wrapper: &str, expr: &'e Expr) -> Option<&'e Expr> {
+    let Expr::Call(call) = expr else { return None };
+    let is_wrapper = matches!(&*call.func, Expr::Path(callee) if last_word(&callee.path) == wrapper);
+    call.args.first().filter(|_| is_wrapper)
 }

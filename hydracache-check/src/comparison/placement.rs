@@ -24,6 +24,8 @@ pub(crate) enum Obstacle {
     NotRun,
     /// It may keep a prepared statement, which any function may run.
     Prepared,
+    /// Its connection may be a layer's transaction.
+    Layer,
     /// It has a transaction, and no known caller commits that.
     NotCommitted,
     Main,
@@ -133,7 +135,7 @@ fn obstacle(program: &Program, open: &Open, function: FunctionId, pending: Pendi
     } else if execution == Execution::Stores {
         Some(Obstacle::Prepared)
     } else if is_open && !invalidates_at_commit(program, function) {
-        Some(Obstacle::NotCommitted)
+        Some(if program.commits.may_use_layer(function) { Obstacle::Layer } else { Obstacle::NotCommitted })
     } else if matches!(execution, Execution::ByCaller | Execution::ReturnsClosure) {
         Some(Obstacle::NotRun)
     } else if execution == Execution::Lazy {

@@ -138,6 +138,11 @@ impl<'a> Commits<'a> {
         self.part(id).takes == Connection::Transaction || self.opens(id)
     }
 
+    /// Whether its only sign of a transaction is a connection that may be a layer's.
+    pub(crate) fn may_use_layer(&self, id: FunctionId) -> bool {
+        self.with_handle.contains(&id) && !self.holds_transaction(id)
+    }
+
     pub(crate) fn is_certainly_inside(&self, id: FunctionId) -> bool {
         self.certainly_inside.contains(&id)
     }

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::graph::{Graph, reachable};
+use crate::queries::completion::QueryOn;
 use crate::queries::effects::Effects;
 use crate::source::{FunctionId, Source};
 
@@ -22,7 +23,9 @@ pub(super) fn users(source: &Source, effects: &[Effects], graph: &Graph) -> BTre
         callers(id).filter(move |_| part(id).is_returned)
     }));
 
-    for &handler in &graph.entry_points {
+    // A route may be a closure that calls its handler.
+    let tasks = effects.iter().flat_map(|own| own.tasks.iter().chain(&own.completion.possible_tasks));
+    for &handler in graph.entry_points.iter().chain(tasks.flat_map(|task| &task.callees)) {
         if part(handler).shared.unknown.iter().any(|&position| is_queried(source, effects, handler, position))
         {
             users.insert(handler);
@@ -48,8 +51,12 @@ fn is_queried(source: &Source, effects: &[Effects], function: FunctionId, positi
                 .filter(|&callee| source.functions[callee].name == name)
                 .collect()
         };
-        // The program's own `save` or `execute` is not a driver's.
-        if shared.queries.iter().any(|(own, method)| *own == position && callees(method).is_empty()) {
+        let is_query = |query: &QueryOn| match &query.lines {
+            Some(lines) => effects[id].statements.iter().any(|statement| lines.contains(&statement.line)),
+            // The program's own `execute` is not a driver's.
+            None => callees(&query.method).is_empty(),
+        };
+        if shared.queries.iter().any(|query| query.parameter == position && is_query(query)) {
             return true;
         }
         for (_, name, at) in shared.lends.iter().filter(|(own, ..)| *own == position) {

@@ -99,12 +99,20 @@ pub(crate) enum DbCacheTransaction {
 pub(crate) struct Shared {
     /// The parameters that a layer may have made, and whose types show no database.
     pub(crate) unknown: BTreeSet<usize>,
-    /// Each parameter on which it may run a query, and the method that would do so.
-    pub(crate) queries: BTreeSet<(usize, String)>,
+    pub(crate) queries: Vec<QueryOn>,
     /// Each parameter that it passes on, with the callee's name and parameter.
     pub(crate) lends: BTreeSet<(usize, String, usize)>,
     /// It has a call such as `extensions.get()`.
     pub(crate) looks_up: bool,
     /// Such a call asks for a transaction, or it uses a task-local variable with one.
     pub(crate) finds_transaction: bool,
+}
+
+/// A call that may run a query on a parameter.
+#[derive(Clone, Debug)]
+pub(crate) struct QueryOn {
+    pub(crate) parameter: usize,
+    pub(crate) method: String,
+    /// Its lines, if it counts only with a statement in them.
+    pub(crate) lines: Option<RangeInclusive<usize>>,
 }

@@ -78,6 +78,7 @@ impl Advice<'_> {
             Obstacle::Lazy => format!("{name} returns a future or a stream, so it may return before the write"),
             Obstacle::NotRun => format!("{name} leaves the statement to its caller, which was not found"),
             Obstacle::Prepared => format!("{name} may keep a prepared statement, and the check cannot see what runs it"),
+            Obstacle::Layer => format!("the connection of {name} may be a transaction that a layer commits later"),
             Obstacle::NotCommitted => format!("{name} has a transaction, and the caller that commits it was not found"),
             Obstacle::Main => format!("an attribute on {name} would invalidate only at the program's end"),
             Obstacle::Cached => format!("{name} is cached, so an attribute would also invalidate on each hit"),
@@ -157,6 +158,11 @@ impl Advice<'_> {
             (Some(Obstacle::Prepared), _) => {
                 format!(
                     "prepare the statement in the function that runs it, and add {plain} to that function"
+                )
+            }
+            (Some(Obstacle::Layer), _) => {
+                format!(
+                    "if it is not a transaction, add {own} to {name}. Otherwise add that to a function around the layer"
                 )
             }
             (Some(Obstacle::NotCommitted), _) => {

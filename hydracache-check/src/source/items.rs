@@ -154,6 +154,12 @@ impl Source {
             trait_path: vec![name_of(&block.ident)],
             name,
             generics: block.generics.clone(),
+            attributes: block
+                .attrs
+                .iter()
+                .filter(|own| last_word(own.path()) == "async_trait")
+                .cloned()
+                .collect(),
             ..Owner::default()
         };
         for item in mem::take(&mut block.items) {

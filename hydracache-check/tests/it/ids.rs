@@ -49,6 +49,16 @@ fn an_insert_that_ends_without_its_id_invalidates_a_missing_row() {
     });
 }
 
+#[test]
+fn the_tag_for_a_lost_id_covers_no_other_write() {
+    assert_contains(&failures(program("pens")), r#"fix: add `"pens.id:{id}"` to the tags of `pen`"#);
+}
+
+#[test]
+fn a_sum_of_children_needs_the_tag_for_a_lost_id() {
+    assert_contains(&failures(program("pens")), r#"fix: add `"refills.pen:?"` to the tags of `refills`"#);
+}
+
 /// The new tags after an edit, which is written as `old => new`.
 fn added_after(edit: &str) -> String {
     let (old, new) = edit.split_once(" => ").expect("an edit");
@@ -86,6 +96,7 @@ fn each_run_proves_a_written_id_again() {
             "for id in r#type { => for (id, _) in &readers.0 {",
             "articles.id:{each.0} remarks.article:{each.0}",
         ),
+        ("retitle_all(edits: => retitle_all(each: i64, edits:", "articles.id"),
         // Another loop is its author's business.
         ("for each in edits.iter() { => for each in load(&edits) {", ""),
         // The read changes.

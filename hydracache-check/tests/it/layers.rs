@@ -1,7 +1,7 @@
 //! Transactions that a layer shares with a handler, and commits after it.
 
 use crate::placement::places;
-use crate::project::assert_cases;
+use crate::project::{Project, assert_cases, assert_contains, failures, program};
 
 fn places_of(code: &str) -> String {
     let code = code.replace("QUERY", r#"sqlx::query("delete from boats")"#);
@@ -16,7 +16,17 @@ fn a_handler_that_queries_an_unknown_argument_is_refused() {
         "async fn f(work: layer::Work) { let mut db = work.lock().await; QUERY.execute(&mut *db).await; }",
         "async fn f(work: layer::Work) { QUERY.execute(&mut *work.0.lock().await).await; }",
         "async fn f(work: layer::Work) { work.execute(SQL, &[]).await; }",
-        "async fn f(work: layer::Work) { Statement::from_string(SQL).exec(&*work).await; }",
+        "async fn f(work: layer::Work) { work.execute(Statement::from_string(Sqlite, SQL)).await; }",
+        "async fn f(work: layer::Work) { let query = QUERY;\n query.bind(1).execute(&work).await; }",
+        r#"use sea_orm::*;
+        mod boat { #[derive(DeriveEntityModel)] #[sea_orm(table_name = "boats")] pub struct Model { pub id: i64 } }
+        async fn f(State(app): State<App>, work: layer::Work) { boat::Entity::delete_many()
+            .exec(&*work).await; }"#,
+        "async fn f(work: layer::Work) { QUERY.execute(&mut *work.connection().await).await; }",
+        "async fn f(work: layer::Work) { if let Some(db) = work.lock().await.as_mut() { QUERY.execute(&mut **db).await; } }",
+        "async fn f(work: layer::Work) { match work.open() { Some(db) => QUERY.execute(db).await, None => {} } }",
+        "struct Boats { work: layer::Work } impl Boats { async fn clear(&self) { QUERY.execute(&self.work).await; } }
+        async fn f(work: layer::Work) { let boats = Boats { work }; boats.clear().await; }",
         "struct Own(layer::Work); async fn f(own: Own) { own.0.execute_unprepared(SQL).await; }",
         "async fn inner(id: i64, db: &impl GenericClient) { db.execute(SQL, &[]).await; }
         async fn f(work: layer::Work) { inner(1, &*work).await; }",
@@ -30,6 +40,13 @@ fn a_handler_that_queries_an_unknown_argument_is_refused() {
 }
 
 #[test]
+fn a_route_that_calls_its_handler_in_a_closure_is_refused() {
+    let code =
+        "async fn f(work: layer::Work) { QUERY.execute(&work).await; } fn routes() { post(|work| f(work)); }";
+    assert_eq!(places_of(code), "routes?");
+}
+
+#[test]
 fn a_function_that_fetches_a_transaction_is_refused() {
     let cases = [
         "async fn f(depot: &mut Depot) { let db = depot.obtain::<DatabaseTransaction>()?; QUERY.execute(db).await; }",
@@ -38,6 +55,9 @@ fn a_function_that_fetches_a_transaction_is_refused() {
         async fn f(request: HttpRequest) { QUERY.execute(request.extensions().get::<Work>()?.lock()).await; }",
         "fn current(depot: &Depot) -> Arc<DatabaseTransaction> { depot.obtain().cloned().unwrap() }
         async fn f(depot: &Depot) { QUERY.execute(&*current(depot)).await; }",
+        "type Shared = Arc<Mutex<Transaction<'static, Pg>>>; task_local! { static WORK: Shared; }
+        async fn f() { QUERY.execute(WORK.get().lock()).await; }",
+        "async fn f(request: Request) { QUERY.execute(request.extract::<Tx>().await?).await; }",
         "tokio::task_local! { static USER: i64; pub static WORK: Arc<DatabaseTransaction>; }
         async fn f() { QUERY.execute(&*WORK.get()).await; }",
         "async fn inner(db: &impl ConnectionTrait) { QUERY.execute(db).await; }
@@ -47,18 +67,50 @@ fn a_function_that_fetches_a_transaction_is_refused() {
 }
 
 #[test]
+fn another_call_on_an_unknown_argument_is_no_query() {
+    let calls = [
+        "other.query_string()",
+        r#"other.query("page")"#,
+        "files.delete(&other.avatar).await",
+        "command.exec_async(other).await",
+        "other.execute(request).await",
+        "bus.execute(other).await",
+        "let paid: &bitcoin::Transaction = pending.get(&other).unwrap()",
+    ];
+    assert_cases(&calls.map(|call| (call, "f")), |call| {
+        places_of(&format!("async fn f(db: PgPool, other: Other) {{ QUERY.execute(&db).await;\n {call}; }}"))
+    });
+}
+
+#[test]
+fn the_refusal_has_a_way_out_for_a_pool() {
+    let code = r#"async fn f(db: common::Db) { query("delete from boats").execute(&db).await; }"#;
+    assert_contains(
+        &failures(program("boats").directory(Project::with_code(code).path())),
+        "the connection of `f` may be a transaction that a layer commits later\n  \
+        fix: if it is not a transaction, add `#[hydracache::invalidates(tags = [\"boats.rows\"])]` to `f`.",
+    );
+}
+
+#[test]
 fn a_handler_with_a_pool_gets_the_attribute() {
     let cases = [
         "async fn f(Extension(db): Extension<PgPool>) { QUERY.execute(&db).await; }",
         "type Db = Pool<Pg>; struct App { db: Db } async fn f(app: Extension<App>) { QUERY.execute(&app.db).await; }",
         "async fn f(State(context): State<loco_rs::AppContext>) { QUERY.execute(&context.db).await; }",
         "async fn f(db: web::Data<common::Db>) { QUERY.execute(db.as_ref()).await; }",
+        "type Pool = Arc<sqlx::Pool<Pg>>; async fn f(db: Pool) { QUERY.execute(&*db).await; }",
+        "async fn f(db: deadpool_postgres::Object) { db.execute(SQL, &[]).await; }",
+        "async fn f(app: AppHandle) { QUERY.execute(app.state::<PgPool>()).await; }",
+        "async fn f(db: &PgPool) { QUERY.execute(db).await; } async fn handler(context: AppContext) { f(&context.db).await; }",
+        "trait Boats { async fn clear(&self); } struct Sql(PgPool); impl Boats for Sql { async fn clear(&self) { f(&self.0).await; } }
+        async fn f(db: &PgPool) { QUERY.execute(db).await; } async fn handler(boats: Extension<Arc<dyn Boats>>) { boats.clear().await; }",
         "async fn f(db: &common::Db) { QUERY.execute(db).await; }",
         "async fn f(db: Arc<Client>) { db.execute(SQL, &[]).await; }",
         "fn f(db: Arc<Mutex<Connection>>) { db.lock().unwrap().execute(SQL, []); }",
-        "async fn f(db: PgPool, key: String, Json(form): Json<Key>) { QUERY.execute(&db).await; files.delete(&key).await; files.insert(&form).await; }",
+        "async fn f(db: PgPool, key: String, Json(form): Json<Key>) { QUERY.execute(&db).await;\n files.delete(&key).await; files.insert(&form).await; }",
         "struct Mails; impl Mails { async fn save(&self, to: &User) {} }
-        async fn f(db: PgPool, user: User, mails: Mails) { QUERY.execute(&db).await; mails.save(&user).await; seen.insert(user); }",
+        async fn f(db: PgPool, user: User, mails: Mails) { QUERY.execute(&db).await;\n mails.save(&user).await; seen.insert(user); }",
         "async fn f(db: common::Db) { QUERY.execute(&db).await; } async fn main() { f(connect()).await; }",
         "async fn f(work: layer::Work) { QUERY.execute(&work).await; work.commit().await; }",
         "async fn f(context: &Context<'_>) { QUERY.execute(context.data::<PgPool>()?).await; }",

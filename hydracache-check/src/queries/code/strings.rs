@@ -124,7 +124,7 @@ fn push(text: &mut Text, piece: Option<&str>) {
     appended.push_str(piece.unwrap_or(HOLE));
 }
 
-fn function_called_by(expr: &Expr) -> Option<String> {
+pub(super) fn function_called_by(expr: &Expr) -> Option<String> {
     let Expr::Call(call) = expr else { return None };
     let Expr::Path(callee) = &*call.func else { return None };
     Some(last_word(&callee.path))

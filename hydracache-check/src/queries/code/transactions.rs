@@ -89,7 +89,7 @@ impl<'a> Walk<'a> {
     }
 
     fn add_call(&mut self, name: &str, receiver: Option<&Expr>, arguments: &Arguments) {
-        self.sharing.add_call(name, usize::from(receiver.is_some()), arguments.iter());
+        self.sharing.add_call(name, receiver.into_iter().chain(arguments));
         for variable in receiver.into_iter().chain(arguments).flat_map(variables_in) {
             if self.taken.contains(&variable) {
                 self.found.passed_to.insert(name.to_owned());
@@ -234,17 +234,17 @@ impl Visit<'_> for Walk<'_> {
 
     fn visit_expr(&mut self, expr: &Expr) {
         let outside = self.handles.0.len();
+        match expr {
+            Expr::Let(binding) => self.sharing.add_let(&binding.pat, &binding.expr),
+            Expr::Match(choice) => {
+                choice.arms.iter().for_each(|arm| self.sharing.add_let(&arm.pat, &choice.expr))
+            }
+            _ => {}
+        }
         visit::visit_expr(self, expr);
         // The variables of an `if let` last until the end of the `if`.
         if !matches!(expr, Expr::Let(_) | Expr::Binary(_)) {
             self.handles.0.truncate(outside);
-        }
-    }
-
-    fn visit_expr_await(&mut self, future: &syn::ExprAwait) {
-        self.visit_expr(&future.base);
-        if let Expr::MethodCall(call) = &*future.base {
-            self.sharing.add_awaited(call);
         }
     }
 

@@ -50,6 +50,20 @@ fn a_loop_over_an_argument_binds_each_element() {
 }
 
 #[test]
+fn async_trait_hides_the_variables_of_a_pattern() {
+    let cases = [("a: i64", "a"), ("(a, b): (i64, i64)", ""), ("Path(a): Path<i64>", "")];
+    assert_cases(&cases, |parameter| {
+        let function = format!("async fn f({parameter}) {{ RUN(a); }}");
+        let in_trait = ids(&format!("#[async_trait] trait Like {{ {function} }}"));
+        assert_eq!(
+            ids(&format!("#[async_trait::async_trait] impl Likes for Like {{ {function} }}")),
+            in_trait
+        );
+        in_trait
+    });
+}
+
+#[test]
 fn a_binding_passes_through_variables_and_patterns() {
     let cases = [
         ("RUN(&a)", "a"),

@@ -21,7 +21,9 @@ const SCHEMA: &str = "
 /// What the function `f` can prove, in a program with further migrations.
 fn proved_with(migrations: &str, code: &str) -> String {
     let project = Project::of(&[("1.sql", SCHEMA), ("2.sql", migrations), ("lib.rs", code)]);
-    Vec::from_iter(project.alone().bindings().remove("f").expect("a statement")).join(", ")
+    let mut all = project.alone().bindings();
+    let facts = all.remove("f").or_else(|| all.remove("Like::f")).expect("a statement");
+    Vec::from_iter(facts).join(", ")
 }
 
 fn proved(code: &str) -> String {

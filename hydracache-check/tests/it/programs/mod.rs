@@ -17,6 +17,7 @@ pub(crate) mod harbour_fixed;
 mod lookups;
 mod nested;
 mod ovens;
+mod pens;
 mod shelf;
 mod songs;
 mod split;

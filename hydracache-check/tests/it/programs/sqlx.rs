@@ -30,6 +30,10 @@ impl Query {
         T::default()
     }
 
+    pub(super) fn fetch_all<T>(self) -> Result<Vec<T>, ()> {
+        Ok(Vec::new())
+    }
+
     pub(super) fn fetch_one<T: Default>(self) -> Result<T, ()> {
         if TIMES_OUT.get() { Err(()) } else { Ok(T::default()) }
     }

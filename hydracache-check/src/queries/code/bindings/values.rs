@@ -26,6 +26,10 @@ impl Scope<'_> {
 
     fn held_by_parameter(&self, position: usize, parameter: &FnArg) -> Option<Held> {
         let (pattern, written) = match parameter {
+            // `async_trait` moves such a pattern into the body before our attribute sees it.
+            FnArg::Typed(typed) if !matches!(*typed.pat, Pat::Ident(_)) && self.is_in_async_trait() => {
+                return None;
+            }
             FnArg::Typed(typed) => (Some(&*typed.pat), &*typed.ty),
             FnArg::Receiver(receiver) if is_immutable(receiver) => (None, self.function.self_type.as_ref()?),
             FnArg::Receiver(_) => return None,
@@ -46,6 +50,10 @@ impl Scope<'_> {
             value.visible_in.clear();
         }
         Some(held)
+    }
+
+    fn is_in_async_trait(&self) -> bool {
+        self.function.is_async() && self.index.source.has_attribute(self.function, "async_trait")
     }
 
     /// What the variables in the pattern will hold if it matches this expression.

@@ -8,6 +8,8 @@ mod types;
 
 use std::collections::BTreeMap;
 
+use foldhash::HashMap;
+
 pub(crate) use self::functions::Callee;
 pub(crate) use self::types::{Scope, is_connection_type};
 use super::value::{Relation, TableId, Value};
@@ -188,4 +190,3 @@ pub(crate) fn path_in(source: &Source, module: ModuleId, name: String) -> ItemPa
     path.push(name);
     path
 }
-use foldhash::HashMap;
