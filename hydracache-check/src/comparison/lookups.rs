@@ -8,7 +8,7 @@ use std::ptr;
 
 use hydracache_runtime::check_support::Row;
 use syn::visit::Visit;
-use syn::{Block, Expr, Stmt};
+use syn::{Expr, Stmt};
 
 use crate::program::{Program, Read};
 use crate::queries::effects::{Change, Kind, Use};
@@ -98,21 +98,23 @@ pub(super) fn may_cache_absence(program: &Program, id: FunctionId) -> bool {
     let may_be_summary = read.site.value_type().is_none_or(|name| matches!(name, "bool" | "i64" | "u64"));
     caches_errors
         || may_be_summary
-        || !fails_without_row(program, read, &program.source.functions[id].body)
+        || !fails_without_row(program, id)
         || lookups.len() > 1
         || lookups.iter().any(|used| used.is_summarized)
         || program.reads.iter().any(|(&other, outer)| other != id && outer.follows.contains(&id))
 }
 
-/// Whether the body ends with its only query, which needs a row, and has no other way to succeed.
-fn fails_without_row(program: &Program, read: &Read, body: &Block) -> bool {
-    let statements = read.body.iter().flat_map(|&id| &program.effects[id].statements);
+/// Whether the read ends with its lookup, which needs a row, and has no other way to succeed.
+fn fails_without_row(program: &Program, read: FunctionId) -> bool {
+    let body = &program.source.functions[read].body;
+    let queries_of =
+        |id: FunctionId| program.effects[id].statements.iter().filter(|own| !own.uses.is_empty());
+    let is_only = program.reads[&read].body.iter().flat_map(|&id| queries_of(id)).count() == 1;
+    let is_last = queries_of(read).next_back().is_some_and(|last| last.uses.iter().any(|used| used.by_key));
     let mut exits = Exits { may_succeed: false };
     exits.visit_block(body);
     let ends_with_row = matches!(body.stmts.last(), Some(Stmt::Expr(last, None)) if needs_row(last));
-    ends_with_row
-        && !exits.may_succeed
-        && statements.filter(|statement| !statement.uses.is_empty()).count() == 1
+    (is_only || is_last) && ends_with_row && !exits.may_succeed
 }
 
 struct Exits {
@@ -120,6 +122,8 @@ struct Exits {
 }
 
 impl Visit<'_> for Exits {
+    fn visit_expr_closure(&mut self, _: &syn::ExprClosure) {}
+
     fn visit_expr_return(&mut self, exit: &syn::ExprReturn) {
         self.may_succeed |= exit.expr.as_deref().and_then(|value| argument_of("Err", value)).is_none();
     }
@@ -146,7 +150,7 @@ fn needs_row(expr: &Expr) -> bool {
 fn returns_error(expr: &Expr) -> bool {
     match expr {
         Expr::Try(inner) => needs_row(&inner.expr),
-        Expr::MethodCall(call) => returns_error(&call.receiver),
+        Expr::MethodCall(call) if call.method == "map" => returns_error(&call.receiver),
         _ => false,
     }
 }

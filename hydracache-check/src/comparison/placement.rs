@@ -61,6 +61,7 @@ pub(super) fn responsible(
             program.graph.entry_points.contains(&function) || open.doubtful.contains(&function);
         let is_last = open.tasks.contains_key(&function)
             || invalidates_at_commit(program, function)
+            || program.commits.is_handler_in_layer(function)
             || program.effects[function].completion.execution == Execution::Stores;
         let is_habit = follows_habit && !is_entry_point && callers_invalidate(program, function);
         let goes_up = !is_last && (is_habit || leaves_it_to_callers(program, function, pending));

@@ -29,6 +29,8 @@ pub(crate) struct Commits<'a> {
     finishing: BTreeSet<FunctionId>,
     /// The functions with a connection that may be a layer's transaction.
     with_handle: BTreeSet<FunctionId>,
+    /// Those of them that get it from a framework.
+    handlers: BTreeSet<FunctionId>,
     certainly_inside: BTreeSet<FunctionId>,
     possibly_inside: BTreeSet<FunctionId>,
     /// The functions that send statements, by themselves or through callees.
@@ -62,6 +64,7 @@ impl<'a> Commits<'a> {
                 callers(id).filter(|&caller| !part(caller).begins && takes_work(caller))
             }),
             with_handle: all().filter(|&id| part(id).runs_on_handle || lends_handle(id)).collect(),
+            handlers: layers::handlers(source, effects, graph),
             certainly_inside: BTreeSet::new(),
             possibly_inside: BTreeSet::new(),
             running: reachable(
@@ -70,7 +73,8 @@ impl<'a> Commits<'a> {
             ),
             has_hook: all().any(|id| part(id).installs_hook),
         };
-        commits.with_handle.extend(layers::users(source, effects, graph));
+        commits.with_handle.extend(layers::finders(source, effects, graph));
+        commits.with_handle.extend(&commits.handlers);
         commits.add_inside(graph);
         commits
     }
@@ -141,6 +145,11 @@ impl<'a> Commits<'a> {
     /// Whether its only sign of a transaction is a connection that may be a layer's.
     pub(crate) fn may_use_layer(&self, id: FunctionId) -> bool {
         self.with_handle.contains(&id) && !self.holds_transaction(id)
+    }
+
+    /// Whether such a connection comes from a framework, and from no known caller's transaction.
+    pub(crate) fn is_handler_in_layer(&self, id: FunctionId) -> bool {
+        self.handlers.contains(&id) && !self.is_possibly_inside(id)
     }
 
     pub(crate) fn is_certainly_inside(&self, id: FunctionId) -> bool {

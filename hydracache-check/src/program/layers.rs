@@ -7,11 +7,12 @@ use crate::queries::completion::QueryOn;
 use crate::queries::effects::Effects;
 use crate::source::{FunctionId, Source};
 
-pub(super) fn users(source: &Source, effects: &[Effects], graph: &Graph) -> BTreeSet<FunctionId> {
+/// The functions that look up such a transaction, by themselves or through a helper.
+pub(super) fn finders(source: &Source, effects: &[Effects], graph: &Graph) -> BTreeSet<FunctionId> {
     let part = |id: FunctionId| &effects[id].completion.transaction;
     let callers = |id: FunctionId| graph.callers[id].iter().copied();
     let all = 0..effects.len();
-    let mut users: BTreeSet<_> = all.clone().filter(|&id| part(id).shared.finds_transaction).collect();
+    let mut finders: BTreeSet<_> = all.clone().filter(|&id| part(id).shared.finds_transaction).collect();
 
     // As `current` does in `query(..).execute(current(request))`. An async one may well download a payment.
     let finds_for_caller = |id: &FunctionId| {
@@ -19,19 +20,21 @@ pub(super) fn users(source: &Source, effects: &[Effects], graph: &Graph) -> BTre
         let looks_up = own.shared.looks_up && !source.functions[*id].is_async();
         own.is_returned && !own.begins && (looks_up || own.shared.finds_transaction)
     };
-    users.extend(reachable(all.filter(finds_for_caller), |id| {
+    finders.extend(reachable(all.filter(finds_for_caller), |id| {
         callers(id).filter(move |_| part(id).is_returned)
     }));
+    finders
+}
 
-    // A route may be a closure that calls its handler.
-    let tasks = effects.iter().flat_map(|own| own.tasks.iter().chain(&own.completion.possible_tasks));
-    for &handler in graph.entry_points.iter().chain(tasks.flat_map(|task| &task.callees)) {
-        if part(handler).shared.unknown.iter().any(|&position| is_queried(source, effects, handler, position))
-        {
-            users.insert(handler);
-        }
-    }
-    users
+/// The functions that a framework may call, and that run a query on an argument of an unknown type.
+pub(super) fn handlers(source: &Source, effects: &[Effects], graph: &Graph) -> BTreeSet<FunctionId> {
+    let shared = |id: FunctionId| &effects[id].completion.transaction.shared;
+    let is_handler = |&id: &FunctionId| {
+        let forwards = |&caller: &FunctionId| shared(caller).forwards_to.contains(&source.functions[id].name);
+        (graph.entry_points.contains(&id) || graph.callers[id].iter().any(forwards))
+            && shared(id).unknown.iter().any(|&position| is_queried(source, effects, id, position))
+    };
+    (0..effects.len()).filter(is_handler).collect()
 }
 
 /// Whether the function or a callee runs a query on this parameter.

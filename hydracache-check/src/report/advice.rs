@@ -162,7 +162,8 @@ impl Advice<'_> {
             }
             (Some(Obstacle::Layer), _) => {
                 format!(
-                    "if it is not a transaction, add {own} to {name}. Otherwise add that to a function around the layer"
+                    "if it is not a transaction, add {own} to {name}. Otherwise it also needs \
+                    `at = commit(list)` and a `CommitList`: see \"A layer that commits\" in the manual"
                 )
             }
             (Some(Obstacle::NotCommitted), _) => {

@@ -27,6 +27,9 @@ fn a_handler_that_queries_an_unknown_argument_is_refused() {
         "async fn f(work: layer::Work) { match work.open() { Some(db) => QUERY.execute(db).await, None => {} } }",
         "struct Boats { work: layer::Work } impl Boats { async fn clear(&self) { QUERY.execute(&self.work).await; } }
         async fn f(work: layer::Work) { let boats = Boats { work }; boats.clear().await; }",
+        "async fn f(work: layer::Work) { QUERY.map(|row| 1).fetch_one(&work).await; }",
+        "struct Boats(layer::Work); impl Boats { fn new(work: layer::Work) -> Self { Self(work) } async fn clear(&self) { QUERY.execute(&self.0).await; } }
+        async fn f(work: layer::Work) { Boats::new(work).clear().await; }",
         "struct Own(layer::Work); async fn f(own: Own) { own.0.execute_unprepared(SQL).await; }",
         "async fn inner(id: i64, db: &impl GenericClient) { db.execute(SQL, &[]).await; }
         async fn f(work: layer::Work) { inner(1, &*work).await; }",
@@ -43,7 +46,7 @@ fn a_handler_that_queries_an_unknown_argument_is_refused() {
 fn a_route_that_calls_its_handler_in_a_closure_is_refused() {
     let code =
         "async fn f(work: layer::Work) { QUERY.execute(&work).await; } fn routes() { post(|work| f(work)); }";
-    assert_eq!(places_of(code), "routes?");
+    assert_eq!(places_of(code), "f?");
 }
 
 #[test]
@@ -75,6 +78,7 @@ fn another_call_on_an_unknown_argument_is_no_query() {
         "command.exec_async(other).await",
         "other.execute(request).await",
         "bus.execute(other).await",
+        "let bus = if fast { near } else { far }; bus.execute(other).await",
         "let paid: &bitcoin::Transaction = pending.get(&other).unwrap()",
     ];
     assert_cases(&calls.map(|call| (call, "f")), |call| {
@@ -105,6 +109,14 @@ fn a_handler_with_a_pool_gets_the_attribute() {
         "async fn f(db: &PgPool) { QUERY.execute(db).await; } async fn handler(context: AppContext) { f(&context.db).await; }",
         "trait Boats { async fn clear(&self); } struct Sql(PgPool); impl Boats for Sql { async fn clear(&self) { f(&self.0).await; } }
         async fn f(db: &PgPool) { QUERY.execute(db).await; } async fn handler(boats: Extension<Arc<dyn Boats>>) { boats.clear().await; }",
+        "fn f(path: PathBuf) { let db = Connection::open(&path)?; db.execute(SQL, []); }",
+        "async fn f(config: Config) { let db = PgPool::connect(&config.url).await?; QUERY.execute(&db).await; }",
+        "struct Db(Connection); impl Db { fn new(app: &AppHandle) -> Self { open(app) } }
+        fn f(app: AppHandle) { Db::new(&app).0.execute(SQL, []); }",
+        "async fn f(context: AppContext) { QUERY.execute(&context.db).await; } fn main() { spawn(async move { f(context).await }); }",
+        "async fn f(request: HttpRequest) { let db: &Data<PgPool> = request.app_data()?; QUERY.execute(db.get_ref()).await; }",
+        "impl Databases for AppHandle { fn db(&self) -> &PgPool { find(self) } } async fn f(app: AppHandle) { QUERY.execute(app.db()).await; }",
+        "async fn f(db: PgPool, user: User) { match user.role { Some(db) => log(db), None => {} } QUERY.execute(&db).await; }",
         "async fn f(db: &common::Db) { QUERY.execute(db).await; }",
         "async fn f(db: Arc<Client>) { db.execute(SQL, &[]).await; }",
         "fn f(db: Arc<Mutex<Connection>>) { db.lock().unwrap().execute(SQL, []); }",

@@ -27,7 +27,7 @@ pub(super) fn variables_in(expr: &Expr) -> Vec<String> {
     }
 }
 
-pub(super) fn is_constructor(call: &ExprCall) -> bool {
+fn is_constructor(call: &ExprCall) -> bool {
     let Expr::Path(callee) = &*call.func else { return false };
     words(&callee.path).iter().any(|word| word.starts_with(char::is_uppercase))
 }

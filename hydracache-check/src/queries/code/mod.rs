@@ -13,7 +13,7 @@
 //! | `manual.rs` | what a manual invalidation covers |
 //! | `fields.rs` | what the program's types contain |
 //! | `connections.rs`, `borrows.rs`, `handles.rs`, `transactions.rs` | who has a transaction, and who commits it |
-//! | `layers.rs` | which handler may have a layer's transaction |
+//! | `layers/` | which handler may have a layer's transaction |
 //! | `tasks.rs`, `closures.rs` | which code runs apart from its function |
 //! | `completion.rs` | whether a function runs its statements |
 //! | `body/` | walks a body, and asks the others |

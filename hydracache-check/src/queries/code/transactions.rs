@@ -234,10 +234,12 @@ impl Visit<'_> for Walk<'_> {
 
     fn visit_expr(&mut self, expr: &Expr) {
         let outside = self.handles.0.len();
+        let shared_outside = self.sharing.variables.len();
         match expr {
+            Expr::Closure(closure) => self.sharing.add_closure(closure),
             Expr::Let(binding) => self.sharing.add_let(&binding.pat, &binding.expr),
             Expr::Match(choice) => {
-                choice.arms.iter().for_each(|arm| self.sharing.add_let(&arm.pat, &choice.expr))
+                choice.arms.iter().for_each(|arm| self.sharing.add_let(&arm.pat, &choice.expr));
             }
             _ => {}
         }
@@ -245,6 +247,7 @@ impl Visit<'_> for Walk<'_> {
         // The variables of an `if let` last until the end of the `if`.
         if !matches!(expr, Expr::Let(_) | Expr::Binary(_)) {
             self.handles.0.truncate(outside);
+            self.sharing.variables.truncate(shared_outside);
         }
     }
 

@@ -1,6 +1,6 @@
 //! Lookups by key in a table whose rows never change. Each test adds its own writes.
 
-#![allow(clippy::unnecessary_wraps, reason = "the check must see that `Ok`")]
+#![allow(clippy::needless_question_mark, clippy::unnecessary_wraps, reason = "the check must see that `Ok`")]
 
 use hydracache::cached;
 
@@ -63,9 +63,9 @@ fn error_as_value(id: i64) -> Result<Result<String, ()>, ()> {
 }
 
 #[cached]
-fn passed_on(id: i64) -> Result<usize, ()> {
-    if id < 0 {
+fn passed_on(id: i64) -> Result<String, ()> {
+    if query("select count(*) > 9 from appeals").fetch() {
         return Err(());
     }
-    Ok(query("select reason from bans where id = ?").bind(id).fetch_one::<String>()?.len())
+    Ok(query("select reason from bans where id = ?").bind(id).fetch_one()?)
 }

@@ -2,14 +2,15 @@
 //!
 //! The handler either gets it as an argument of an unknown type, or looks it up in the request.
 
-use proc_macro2::TokenTree;
-use syn::parse::ParseStream;
+mod lookups;
+
 use syn::spanned::Spanned;
 use syn::visit::Visit;
-use syn::{Expr, ExprMethodCall, FnArg, GenericArgument, Ident, Item, Token, Type};
+use syn::{Expr, ExprMethodCall, FnArg, GenericArgument, Type};
 
+use self::lookups::{TaskLocal, ends_with_lookup, is_lookup, task_locals};
 use super::bindings::{sqlx_name, start_of};
-use super::borrows::{Declared, is_constructor};
+use super::borrows::{Declared, variables_in};
 use super::connections::Connections;
 use super::fields::Fields;
 use super::scope::{Scope, Types, Variable, has_type};
@@ -22,35 +23,12 @@ use crate::source::{ModuleId, Source, last_word, line_of, name_of};
 #[derive(Default)]
 pub(super) struct Layers {
     pools: Fields<bool>,
-    /// The name, module and type of each task-local variable.
-    task_locals: Vec<(Ident, ModuleId, Type)>,
+    task_locals: Vec<TaskLocal>,
 }
 
 impl Layers {
     pub(super) fn of(source: &Source) -> Self {
-        let mut layers = Self::default();
-        for (id, module) in source.modules.iter().enumerate() {
-            for item in &module.items {
-                if let Item::Macro(call) = item
-                    && matches!(&*last_word(&call.mac.path), "task_local" | "thread_local")
-                {
-                    // An error only means that the rest has another syntax.
-                    let _ = call.mac.parse_body_with(|input: ParseStream| layers.add_task_locals(id, input));
-                }
-            }
-        }
-        layers
-    }
-
-    fn add_task_locals(&mut self, module: ModuleId, input: ParseStream) -> syn::Result<()> {
-        while !input.is_empty() {
-            if matches!(input.parse()?, TokenTree::Ident(word) if word == "static") {
-                let name = input.parse()?;
-                input.parse::<Token![:]>()?;
-                self.task_locals.push((name, module, input.parse()?));
-            }
-        }
-        Ok(())
+        Self { pools: Fields::default(), task_locals: task_locals(source) }
     }
 }
 
@@ -61,7 +39,7 @@ pub(super) struct Sharing<'a> {
     connections: &'a Connections,
     /// Each variable, with the position of the parameter that it refers to. A later one shadows an earlier
     /// one.
-    variables: Vec<(String, Option<usize>)>,
+    pub(super) variables: Vec<(String, Option<usize>)>,
     /// The variables with a query of sqlx.
     queries: Names,
     found: Shared,
@@ -83,22 +61,36 @@ impl<'a> Sharing<'a> {
     }
 
     pub(super) fn add_let(&mut self, pattern: &syn::Pat, value: &Expr) {
-        if let syn::Pat::Type(typed) = pattern
-            && ends_with_lookup(value)
-        {
-            self.add_lookup(self.scope.function.module, &typed.ty);
+        let module = self.scope.function.module;
+        let mut parameter = self.parameter_in(value);
+        if let syn::Pat::Type(typed) = pattern {
+            if ends_with_lookup(value) {
+                self.add_lookup(module, &typed.ty);
+            }
+            parameter = parameter.filter(|_| !self.shows_pool(&self.scope.types_in(module, &typed.ty)));
         }
-        let parameter = self.parameter_in(value);
         let mut declared = Declared::default();
         declared.visit_pat(pattern);
-        if matches!(value, Expr::If(_) | Expr::Match(_)) || self.is_query(value) {
+        if self.is_query(value) {
             self.queries.extend(declared.0.iter().cloned());
         }
         self.variables.extend(declared.0.into_iter().map(|name| (name, parameter)));
     }
 
+    /// Notes a route such as `|work, id| rename(work, id)`.
+    pub(super) fn add_closure(&mut self, closure: &syn::ExprClosure) {
+        let Some(call) = only_call_in(&closure.body) else { return };
+        let mut inputs = Declared::default();
+        closure.inputs.iter().for_each(|input| inputs.visit_pat(input));
+        if call.args.iter().flat_map(variables_in).any(|variable| inputs.0.contains(&variable))
+            && let Expr::Path(callee) = &*call.func
+        {
+            self.found.forwards_to.insert(last_word(&callee.path));
+        }
+    }
+
     pub(super) fn add_path(&mut self, path: &syn::Path) {
-        for (name, module, declared) in &self.layers.task_locals {
+        for TaskLocal { name, module, declared } in &self.layers.task_locals {
             if path.segments.last().is_some_and(|last| last.ident == *name) {
                 self.add_lookup(*module, declared);
             }
@@ -141,7 +133,7 @@ impl<'a> Sharing<'a> {
                 self.add_query(name, &call.receiver, None);
             }
             ("execute", 1) if self.is_query(first) || is_statement(first) => {
-                self.add_query(name, &call.receiver, None)
+                self.add_query(name, &call.receiver, None);
             }
             // SeaORM's `user.insert(db)` looks like `files.insert(name)`.
             ("delete" | "insert" | "save" | "update", 1) => self.add_query(name, first, Some(call)),
@@ -164,7 +156,12 @@ impl<'a> Sharing<'a> {
     fn is_query(&self, expr: &Expr) -> bool {
         match start_of(expr) {
             Expr::Path(variable) => self.queries.contains(&last_word(&variable.path)),
+            Expr::MethodCall(call) if call.method == "map" || call.method == "try_map" => {
+                self.is_query(&call.receiver)
+            }
             Expr::MethodCall(call) => name_of(&call.method).starts_with("build"),
+            Expr::If(choice) => last_in(&choice.then_branch).is_some_and(|last| self.is_query(last)),
+            Expr::Match(choice) => choice.arms.iter().any(|arm| self.is_query(&arm.body)),
             start => {
                 sqlx_name(start).is_some() || function_called_by(start).is_some_and(|name| name == "raw_sql")
             }
@@ -194,15 +191,25 @@ impl<'a> Sharing<'a> {
             Expr::MethodCall(call)
                 if call.turbofish.is_none() && (call.args.is_empty() || call.method == "expect") =>
             {
+                let is_own = || self.scope.index.has_name(&name_of(&call.method));
                 self.parameter_in(&call.receiver)
+                    .filter(|_| !is_own() || !self.shows_pool(&self.scope.types_of(expr)))
             }
             // Of several fields, another one may be the connection.
             Expr::Struct(built) if built.fields.len() == 1 => self.parameter_in(&built.fields[0].expr),
-            Expr::Call(call) if call.args.len() == 1 && is_constructor(call) => {
-                self.parameter_in(&call.args[0])
+            Expr::Call(call) if call.args.len() == 1 => {
+                self.parameter_in(&call.args[0]).filter(|_| self.only_wraps(expr))
             }
             _ => None,
         }
+    }
+
+    /// Whether the call is like `Posts::new(work)`. `Store::open(path)` makes its own connection, and so does
+    /// a `new` whose type shows one.
+    fn only_wraps(&self, call: &Expr) -> bool {
+        let is_constructor = |name: String| name == "new" || name.starts_with(char::is_uppercase);
+        function_called_by(call).is_some_and(is_constructor)
+            && !self.shows_database(&self.scope.types_of(call))
     }
 
     pub(super) fn finish(mut self) -> Shared {
@@ -227,9 +234,15 @@ impl<'a> Sharing<'a> {
         ) {
             return false;
         }
-        let types = scope.types_in(scope.function.module, &typed.ty);
-        self.connections.in_types(scope, &types) == Connection::None
-            && !self.layers.pools.search(scope, &types, is_pool)
+        !self.shows_database(&scope.types_in(scope.function.module, &typed.ty))
+    }
+
+    fn shows_database(&self, types: &Types) -> bool {
+        self.connections.in_types(self.scope, types) != Connection::None || self.shows_pool(types)
+    }
+
+    fn shows_pool(&self, types: &Types) -> bool {
+        self.layers.pools.search(self.scope, types, is_pool)
     }
 
     fn has_pool(&self, position: usize) -> bool {
@@ -238,7 +251,7 @@ impl<'a> Sharing<'a> {
             declared.is_some_and(|(_, own)| *own == Some(position))
         };
         let mut variables = self.scope.variables.iter().filter(is_its_variable);
-        variables.any(|variable| self.layers.pools.search(self.scope, &variable.types, is_pool))
+        variables.any(|variable| self.shows_pool(&variable.types))
     }
 }
 
@@ -255,30 +268,18 @@ fn is_statement(argument: &Expr) -> bool {
     matches!(argument, Expr::Lit(_)) || function_called_by(argument).is_some_and(is_constructor)
 }
 
-/// The methods with which axum, actix-web, Salvo and async-graphql find a request's data by its type.
-fn is_lookup(call: &ExprMethodCall) -> bool {
-    const METHODS: [&str; 10] = [
-        "data",
-        "data_opt",
-        "data_unchecked",
-        "extract",
-        "extract_parts",
-        "get",
-        "get_mut",
-        "obtain",
-        "obtain_mut",
-        "remove",
-    ];
-    call.args.is_empty() && METHODS.iter().any(|name| call.method == name)
+/// The call in `f(x)` or `async move { f(x).await }`.
+fn only_call_in(expr: &Expr) -> Option<&syn::ExprCall> {
+    match expr {
+        Expr::Call(call) => Some(call),
+        Expr::Await(future) => only_call_in(&future.base),
+        Expr::Async(syn::ExprAsync { block, .. }) | Expr::Block(syn::ExprBlock { block, .. }) => {
+            only_call_in(last_in(block)?)
+        }
+        _ => None,
+    }
 }
 
-/// Whether it is a lookup such as `context.data()?`, perhaps followed by calls such as `unwrap`.
-fn ends_with_lookup(expr: &Expr) -> bool {
-    match expr {
-        Expr::Try(syn::ExprTry { expr: inner, .. }) | Expr::Await(syn::ExprAwait { base: inner, .. }) => {
-            ends_with_lookup(inner)
-        }
-        Expr::MethodCall(call) => is_lookup(call) || ends_with_lookup(&call.receiver),
-        _ => false,
-    }
+fn last_in(block: &syn::Block) -> Option<&Expr> {
+    if let syn::Stmt::Expr(last, _) = block.stmts.last()? { Some(last) } else { None }
 }
