@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::graph::{Graph, reachable};
-use crate::queries::completion::QueryOn;
+use crate::queries::completion::{QueryOn, Shared};
 use crate::queries::effects::Effects;
 use crate::source::{FunctionId, Source};
 
@@ -29,10 +29,14 @@ pub(super) fn finders(source: &Source, effects: &[Effects], graph: &Graph) -> BT
 /// The functions that a framework may call, and that run a query on an argument of an unknown type.
 pub(super) fn handlers(source: &Source, effects: &[Effects], graph: &Graph) -> BTreeSet<FunctionId> {
     let shared = |id: FunctionId| &effects[id].completion.transaction.shared;
+    let is_from_framework = |id: FunctionId, position: usize| {
+        let forwarded = (Shared::OF_CLOSURE, source.functions[id].name.clone(), position);
+        graph.entry_points.contains(&id)
+            || graph.callers[id].iter().any(|&caller| shared(caller).lends.contains(&forwarded))
+    };
     let is_handler = |&id: &FunctionId| {
-        let forwards = |&caller: &FunctionId| shared(caller).forwards_to.contains(&source.functions[id].name);
-        (graph.entry_points.contains(&id) || graph.callers[id].iter().any(forwards))
-            && shared(id).unknown.iter().any(|&position| is_queried(source, effects, id, position))
+        let mut unknown = shared(id).unknown.iter();
+        unknown.any(|&position| is_from_framework(id, position) && is_queried(source, effects, id, position))
     };
     (0..effects.len()).filter(is_handler).collect()
 }

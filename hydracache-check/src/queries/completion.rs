@@ -102,12 +102,15 @@ pub(crate) struct Shared {
     pub(crate) queries: Vec<QueryOn>,
     /// Each parameter that it passes on, with the callee's name and parameter.
     pub(crate) lends: BTreeSet<(usize, String, usize)>,
-    /// The names of the functions to which its closures pass their own parameters.
-    pub(crate) forwards_to: BTreeSet<String>,
     /// It has a call such as `extensions.get()`.
     pub(crate) looks_up: bool,
     /// Such a call asks for a transaction, or it uses a task-local variable with one.
     pub(crate) finds_transaction: bool,
+}
+
+impl Shared {
+    /// Stands for any parameter of one of the function's closures.
+    pub(crate) const OF_CLOSURE: usize = usize::MAX;
 }
 
 /// A call that may run a query on a parameter.

@@ -44,9 +44,11 @@ fn a_handler_that_queries_an_unknown_argument_is_refused() {
 
 #[test]
 fn a_route_that_calls_its_handler_in_a_closure_is_refused() {
-    let code =
-        "async fn f(work: layer::Work) { QUERY.execute(&work).await; } fn routes() { post(|work| f(work)); }";
-    assert_eq!(places_of(code), "f?");
+    let routes = ["|work| f(work)", "|work| async move { f(work).await.into_response() }"];
+    assert_cases(&routes.map(|route| (route, "f?")), |route| {
+        let handler = "async fn f(work: layer::Work) { QUERY.execute(&work).await; }";
+        places_of(&format!("{handler} fn routes() {{ post({route}); }}"))
+    });
 }
 
 #[test]
@@ -117,6 +119,12 @@ fn a_handler_with_a_pool_gets_the_attribute() {
         "async fn f(request: HttpRequest) { let db: &Data<PgPool> = request.app_data()?; QUERY.execute(db.get_ref()).await; }",
         "impl Databases for AppHandle { fn db(&self) -> &PgPool { find(self) } } async fn f(app: AppHandle) { QUERY.execute(app.db()).await; }",
         "async fn f(db: PgPool, user: User) { match user.role { Some(db) => log(db), None => {} } QUERY.execute(&db).await; }",
+        "struct Db(Mutex<Connection>); fn f(app: AppHandle) { let db: State<Db> = app.state(); db.0.lock().execute(SQL, []); }",
+        "struct Config; impl Config { fn db(&self) -> Connection { open(self) } } fn f(config: Config) { config.db().execute(SQL, []); }",
+        "async fn f(options: SqliteConnectOptions) { QUERY.execute(options.connect().await?).await; }",
+        "async fn f(options: Opts) { Conn::new(options).await?.exec_drop(SQL, ()).await; }",
+        "async fn f(context: AppContext, id: i64) { QUERY.execute(&context.db).await; }
+        async fn all(context: &AppContext) { join_all(ids.map(|id| f(context.clone(), id))).await; }",
         "async fn f(db: &common::Db) { QUERY.execute(db).await; }",
         "async fn f(db: Arc<Client>) { db.execute(SQL, &[]).await; }",
         "fn f(db: Arc<Mutex<Connection>>) { db.lock().unwrap().execute(SQL, []); }",

@@ -10,7 +10,7 @@ use syn::{Expr, ExprMethodCall, FnArg, GenericArgument, Type};
 
 use self::lookups::{TaskLocal, ends_with_lookup, is_lookup, task_locals};
 use super::bindings::{sqlx_name, start_of};
-use super::borrows::{Declared, variables_in};
+use super::borrows::Declared;
 use super::connections::Connections;
 use super::fields::Fields;
 use super::scope::{Scope, Types, Variable, has_type};
@@ -67,7 +67,7 @@ impl<'a> Sharing<'a> {
             if ends_with_lookup(value) {
                 self.add_lookup(module, &typed.ty);
             }
-            parameter = parameter.filter(|_| !self.shows_pool(&self.scope.types_in(module, &typed.ty)));
+            parameter = parameter.filter(|_| !self.is_plain(&self.scope.types_in(module, &typed.ty)));
         }
         let mut declared = Declared::default();
         declared.visit_pat(pattern);
@@ -77,16 +77,11 @@ impl<'a> Sharing<'a> {
         self.variables.extend(declared.0.into_iter().map(|name| (name, parameter)));
     }
 
-    /// Notes a route such as `|work, id| rename(work, id)`.
+    /// A route may be a closure, as in `|work, id| rename(work, id)`.
     pub(super) fn add_closure(&mut self, closure: &syn::ExprClosure) {
-        let Some(call) = only_call_in(&closure.body) else { return };
         let mut inputs = Declared::default();
         closure.inputs.iter().for_each(|input| inputs.visit_pat(input));
-        if call.args.iter().flat_map(variables_in).any(|variable| inputs.0.contains(&variable))
-            && let Expr::Path(callee) = &*call.func
-        {
-            self.found.forwards_to.insert(last_word(&callee.path));
-        }
+        self.variables.extend(inputs.0.into_iter().map(|name| (name, Some(Shared::OF_CLOSURE))));
     }
 
     pub(super) fn add_path(&mut self, path: &syn::Path) {
@@ -181,6 +176,9 @@ impl<'a> Sharing<'a> {
                 let name = name_of(path.path.get_ident()?);
                 self.variables.iter().rfind(|(own, _)| *own == name)?.1
             }
+            // These open a new connection, as in `Conn::new(options).await`.
+            Expr::Await(future) if matches!(*future.base, Expr::Call(_)) => None,
+            Expr::MethodCall(call) if call.method == "connect" => None,
             Expr::Reference(syn::ExprReference { expr: inner, .. })
             | Expr::Unary(syn::ExprUnary { expr: inner, .. })
             | Expr::Paren(syn::ExprParen { expr: inner, .. })
@@ -193,7 +191,7 @@ impl<'a> Sharing<'a> {
             {
                 let is_own = || self.scope.index.has_name(&name_of(&call.method));
                 self.parameter_in(&call.receiver)
-                    .filter(|_| !is_own() || !self.shows_pool(&self.scope.types_of(expr)))
+                    .filter(|_| !is_own() || !self.is_plain(&self.scope.types_of(expr)))
             }
             // Of several fields, another one may be the connection.
             Expr::Struct(built) if built.fields.len() == 1 => self.parameter_in(&built.fields[0].expr),
@@ -241,6 +239,11 @@ impl<'a> Sharing<'a> {
         self.connections.in_types(self.scope, types) != Connection::None || self.shows_pool(types)
     }
 
+    /// Whether the types show a pool or a connection that is not a transaction.
+    fn is_plain(&self, types: &Types) -> bool {
+        self.connections.in_types(self.scope, types) == Connection::Single || self.shows_pool(types)
+    }
+
     fn shows_pool(&self, types: &Types) -> bool {
         self.layers.pools.search(self.scope, types, is_pool)
     }
@@ -266,18 +269,6 @@ fn is_pool(_: &Scope, types: &Types) -> bool {
 fn is_statement(argument: &Expr) -> bool {
     let is_constructor = |name: String| name == "from_string" || name == "from_sql_and_values";
     matches!(argument, Expr::Lit(_)) || function_called_by(argument).is_some_and(is_constructor)
-}
-
-/// The call in `f(x)` or `async move { f(x).await }`.
-fn only_call_in(expr: &Expr) -> Option<&syn::ExprCall> {
-    match expr {
-        Expr::Call(call) => Some(call),
-        Expr::Await(future) => only_call_in(&future.base),
-        Expr::Async(syn::ExprAsync { block, .. }) | Expr::Block(syn::ExprBlock { block, .. }) => {
-            only_call_in(last_in(block)?)
-        }
-        _ => None,
-    }
 }
 
 fn last_in(block: &syn::Block) -> Option<&Expr> {
