@@ -64,8 +64,7 @@ impl Fault {
             Self::TooEarly(function) => {
                 let attribute = take_attribute(&mut files, function)?;
                 let (text, start) = line_of(&mut files, function)?;
-                let body = start + text[start..].find('{').context("the function has no body")? + 1;
-                text.insert_str(body, &format!("{attribute} fn early() {{}} early();"));
+                text.insert_str(start, &format!("{}\n", attribute.replacen('(', "(at = \"before\", ", 1)));
             }
         }
         Ok(files)
@@ -112,10 +111,7 @@ mod tests {
         let missing = Fault::MissingTag("a").plant(&written).unwrap();
         assert_eq!(missing, file("#[invalidates(tags = [\"y\"])]\nfn a() {}\nfn b() {}\n"));
         let early = Fault::TooEarly("a").plant(&missing).unwrap();
-        assert_eq!(
-            early,
-            file("fn a() {#[invalidates(tags = [\"y\"])] fn early() {} early();}\nfn b() {}\n")
-        );
+        assert_eq!(early, file("#[invalidates(at = \"before\", tags = [\"y\"])]\nfn a() {}\nfn b() {}\n"));
         Fault::MissingTag("b").plant(&written).unwrap_err();
     }
 }
