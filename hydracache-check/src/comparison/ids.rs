@@ -150,8 +150,8 @@ impl Claim<'_, '_> {
         let of_read = self.tags_of_read();
         let declared = self.program.reads[&self.owner()].links.tags();
         let has_id = |id: &str| declared.contains(&Some(&format!("{}{id}", self.tag.before)));
-        // Any id reaches a wildcard, and none reaches `?`. Without a tag of its own, the read has one by hand
-        // on an entity.
+        // Every id invalidates a wildcard, but no id invalidates `?`. A read with neither, and without a
+        // matching template, gets its tag from an entity.
         if has_id("*") || (of_read.is_empty() && !has_id("?")) {
             return true;
         }

@@ -12,7 +12,7 @@ use syn::{Expr, Stmt};
 
 use crate::program::{Program, Read};
 use crate::queries::effects::{Change, Kind, Use};
-use crate::source::{FunctionId, last_word};
+use crate::source::{FunctionId, wrapped_in};
 
 /// The reads whose lookups must follow inserts.
 pub(super) struct Lookups(BTreeSet<FunctionId>);
@@ -125,7 +125,7 @@ impl Visit<'_> for Exits {
     fn visit_expr_closure(&mut self, _: &syn::ExprClosure) {}
 
     fn visit_expr_return(&mut self, exit: &syn::ExprReturn) {
-        self.may_succeed |= exit.expr.as_deref().and_then(|value| argument_of("Err", value)).is_none();
+        self.may_succeed |= exit.expr.as_deref().and_then(|value| wrapped_in(value, "Err")).is_none();
     }
 }
 
@@ -134,7 +134,7 @@ fn needs_row(expr: &Expr) -> bool {
     match expr {
         Expr::Await(inner) => needs_row(&inner.base),
         Expr::Try(inner) => needs_row(&inner.expr),
-        Expr::Call(_) => argument_of("Ok", expr).is_some_and(returns_error),
+        Expr::Call(_) => wrapped_in(expr, "Ok").is_some_and(returns_error),
         Expr::MethodCall(call) => match &*call.method.to_string() {
             "fetch_one" | "get_result" | "ok_or" | "ok_or_else" | "query_one" | "query_row" => true,
             // Diesel's takes a connection, and a slice's gives an `Option`.
@@ -153,10 +153,4 @@ fn returns_error(expr: &Expr) -> bool {
         Expr::MethodCall(call) if call.method == "map" => returns_error(&call.receiver),
         _ => false,
     }
-}
-
-fn argument_of<'e>(wrapper: &str, expr: &'e Expr) -> Option<&'e Expr> {
-    let Expr::Call(call) = expr else { return None };
-    let is_wrapper = matches!(&*call.func, Expr::Path(callee) if last_word(&callee.path) == wrapper);
-    call.args.first().filter(|_| is_wrapper)
 }

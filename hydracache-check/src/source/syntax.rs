@@ -36,6 +36,17 @@ pub(crate) fn text_of_literal(literal: &syn::LitStr) -> String {
     }
 }
 
+/// The argument, if the expression is a call such as `Ok(..)`.
+pub(crate) fn wrapped_in<'e>(expr: &'e Expr, wrapper: &str) -> Option<&'e Expr> {
+    let Expr::Call(call) = expr else { return None };
+    let Expr::Path(callee) = &*call.func else { return None };
+    if callee.path.segments.last()?.ident == wrapper && call.args.len() == 1 {
+        call.args.first()
+    } else {
+        None
+    }
+}
+
 /// The path after `option =` in an attribute.
 pub(super) fn path_of_option(attribute: &syn::Attribute, option: &str) -> Option<syn::Path> {
     let tokens: Vec<_> = attribute.meta.require_list().ok()?.tokens.clone().into_iter().collect();

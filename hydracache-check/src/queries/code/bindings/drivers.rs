@@ -6,11 +6,11 @@ use proc_macro2::TokenStream;
 use syn::parse::ParseStream;
 use syn::{Expr, ExprMethodCall, Token};
 
-use super::{without_errors, wrapped_in};
+use super::without_errors;
 use crate::queries::code::calls::{Callees, Usage};
 use crate::queries::code::scope::Scope;
 use crate::queries::code::text::{arguments, without_conversions};
-use crate::source::{last_word, name_of, words};
+use crate::source::{last_word, name_of, words, wrapped_in};
 use crate::tokens::HOLE;
 
 /// The functions of sqlx that `bind` continues.

@@ -7,8 +7,8 @@ use proc_macro2::{TokenStream, TokenTree};
 use syn::visit::{self, Visit};
 use syn::{Expr, ExprMethodCall, Ident, Pat, Stmt};
 
-use super::{without_errors, wrapped_in};
-use crate::source::{last_word, macro_contents};
+use super::without_errors;
+use crate::source::{last_word, macro_contents, wrapped_in};
 
 const HARMLESS_MACROS: [&str; 9] =
     ["debug", "eprintln", "error", "format", "info", "println", "trace", "vec", "warn"];

@@ -39,14 +39,3 @@ fn without_errors(expr: &Expr) -> &Expr {
         _ => expr,
     }
 }
-
-/// The argument, if the expression is a call such as `Ok(..)`.
-fn wrapped_in<'e>(expr: &'e Expr, wrapper: &str) -> Option<&'e Expr> {
-    let Expr::Call(call) = expr else { return None };
-    let Expr::Path(callee) = &*call.func else { return None };
-    if callee.path.segments.last()?.ident == wrapper && call.args.len() == 1 {
-        call.args.first()
-    } else {
-        None
-    }
-}

@@ -8,11 +8,11 @@ use super::drivers::{parameters_of, sqlx_name, start_of};
 use super::last_writes::{declares, is_last};
 use super::types::{derives, first_argument};
 use super::values::is_written_out;
-use super::{without_errors, wrapped_in};
+use super::without_errors;
 use crate::queries::bindings::{RESULT, Type, Value};
 use crate::queries::code::scope::Scope;
 use crate::queries::sql::Returned;
-use crate::source::{last_word, name_of};
+use crate::source::{last_word, name_of, wrapped_in};
 
 /// Where in a query the result comes from.
 pub(super) enum Source {

@@ -3,10 +3,9 @@
 use syn::{Expr, FnArg, Ident, Member, Pat, Receiver, ReceiverKind, UnOp};
 
 use super::types::EXTRACTORS;
-use super::wrapped_in;
 use crate::queries::bindings::{ELEMENT, Id, RESULT, Type, Value};
 use crate::queries::code::scope::Scope;
-use crate::source::{last_word, name_of};
+use crate::source::{last_word, name_of, wrapped_in};
 
 /// The variables in a pattern that hold an argument.
 pub(in crate::queries::code) type Held = Vec<(String, Value)>;
