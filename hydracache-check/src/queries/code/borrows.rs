@@ -3,15 +3,15 @@
 use syn::visit::Visit;
 use syn::{Expr, ExprCall, Pat};
 
-use crate::source::{name_of, words};
+use crate::source::{name_of, ungrouped, words};
 
 /// `tx` for `&mut *tx`, `tx.acquire().await?` and `Users::new(&mut tx)`, and `work` for `&work.tx`.
 pub(super) fn variables_in(expr: &Expr) -> Vec<String> {
+    let expr = ungrouped(expr);
     match expr {
         Expr::Path(path) => Vec::from_iter(path.path.get_ident().map(name_of)),
         Expr::Reference(syn::ExprReference { expr: inner, .. })
         | Expr::Unary(syn::ExprUnary { expr: inner, .. })
-        | Expr::Paren(syn::ExprParen { expr: inner, .. })
         | Expr::Field(syn::ExprField { base: inner, .. }) => variables_in(inner),
         // `User::find(&mut tx, id).await?` gives a row, and not the connection.
         Expr::Await(syn::ExprAwait { base: inner, .. }) | Expr::Try(syn::ExprTry { expr: inner, .. })

@@ -4,15 +4,14 @@ use syn::Expr;
 
 use super::calls::Callees;
 use super::scope::{Scope, Types};
-use crate::source::{FunctionId, last_word, name_of, words};
+use crate::source::{FunctionId, last_word, name_of, ungrouped, words};
 
 impl Scope<'_> {
     pub(super) fn types_of(&self, expr: &Expr) -> Types {
+        let expr = ungrouped(expr);
         match expr {
             Expr::Await(syn::ExprAwait { base: inner, .. })
             | Expr::Try(syn::ExprTry { expr: inner, .. })
-            | Expr::Paren(syn::ExprParen { expr: inner, .. })
-            | Expr::Group(syn::ExprGroup { expr: inner, .. })
             | Expr::Unary(syn::ExprUnary { expr: inner, .. })
             | Expr::Index(syn::ExprIndex { expr: inner, .. })
             | Expr::Reference(syn::ExprReference { expr: inner, .. }) => self.types_of(inner),

@@ -9,8 +9,9 @@ use syn::{Expr, FnArg, Signature, Type};
 use super::bindings::{sqlx_name, start_of};
 use super::borrows::variable_of;
 use super::scope::{Scope, has_type};
+use crate::queries::drivers;
 use crate::queries::effects::Names;
-use crate::source::name_of;
+use crate::source::{name_of, ungrouped};
 
 /// The variables in scope. A later one shadows an earlier one.
 #[derive(Default)]
@@ -41,7 +42,7 @@ impl Handles {
 
     /// Whether it is an exclusive borrow of one, such as `&mut *work` or `work.as_mut()`.
     pub(super) fn is_lent(&self, expr: &Expr) -> bool {
-        match expr {
+        match ungrouped(expr) {
             Expr::Path(_) => self.find(expr) == Holds::Exclusive,
             Expr::Reference(lent) => lent.mutability.is_some() && self.is_part(&lent.expr),
             Expr::MethodCall(call) if call.method == "as_mut" || call.method == "deref_mut" => {
@@ -52,16 +53,16 @@ impl Handles {
     }
 
     fn is_part(&self, expr: &Expr) -> bool {
+        let expr = ungrouped(expr);
         match expr {
             Expr::Unary(syn::ExprUnary { expr: inner, .. })
-            | Expr::Paren(syn::ExprParen { expr: inner, .. })
             | Expr::Field(syn::ExprField { base: inner, .. }) => self.is_part(inner),
             _ => self.find(expr) != Holds::Nothing || self.is_lent(expr),
         }
     }
 
     fn find(&self, expr: &Expr) -> Holds {
-        let Expr::Path(path) = expr else { return Holds::Nothing };
+        let Expr::Path(path) = ungrouped(expr) else { return Holds::Nothing };
         let Some(name) = path.path.get_ident().map(name_of) else { return Holds::Nothing };
         self.0.iter().rfind(|(own, _)| *own == name).map_or(Holds::Nothing, |(_, holds)| *holds)
     }
@@ -93,5 +94,5 @@ pub(super) fn runs_query(method: &str, receiver: &Expr) -> bool {
         Expr::MethodCall(call) => name_of(&call.method).starts_with("build"),
         start => sqlx_name(start).is_some(),
     };
-    may_be_query && matches!(method, "execute" | "fetch" | "fetch_all" | "fetch_one" | "fetch_optional")
+    may_be_query && drivers::runs_sqlx_query(method)
 }

@@ -6,7 +6,7 @@ use syn::punctuated::Punctuated;
 use syn::{BinOp, Expr, Lit, Stmt, Token};
 
 use super::scope::Scope;
-use crate::source::{last_word, name_of, read_text, text_of_literal, words};
+use crate::source::{last_word, name_of, read_text, text_of_literal, ungrouped, words};
 use crate::tokens::HOLE;
 
 /// Constants can refer to each other in a cycle, in code that is not compiled.
@@ -138,10 +138,9 @@ pub(super) fn arguments(call: &syn::Macro) -> Vec<Expr> {
 
 /// The expression inside references, and inside calls that keep its text.
 pub(super) fn without_conversions(expr: &Expr) -> &Expr {
+    let expr = ungrouped(expr);
     match expr {
-        Expr::Reference(syn::ExprReference { expr: inner, .. })
-        | Expr::Paren(syn::ExprParen { expr: inner, .. })
-        | Expr::Group(syn::ExprGroup { expr: inner, .. }) => without_conversions(inner),
+        Expr::Reference(syn::ExprReference { expr: inner, .. }) => without_conversions(inner),
         Expr::MethodCall(call) if call.args.is_empty() && CONVERSIONS.contains(&&*name_of(&call.method)) => {
             without_conversions(&call.receiver)
         }

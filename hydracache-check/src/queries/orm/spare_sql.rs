@@ -6,15 +6,9 @@ use syn::Expr;
 use syn::spanned::Spanned;
 use syn::visit::{self, Visit};
 
+use crate::queries::drivers;
 use crate::queries::effects::Effects;
 use crate::source::{Function, last_word, line_of, name_of};
-
-/// The beginnings of the methods that run a statement.
-const RUNNERS: [&str; 6] = ["batch_execute", "execute", "fetch", "get_result", "load", "query_"];
-
-/// The functions that make a statement of a string.
-const CONSTRUCTORS: [&str; 6] =
-    ["sql_query", "query", "query_as", "query_scalar", "from_string", "from_sql_and_values"];
 
 /// A string that is run where it stands does not explain what `batch_execute(variable)` runs.
 pub(super) fn has_spare_sql(function: &Function, effects: &Effects) -> bool {
@@ -41,7 +35,7 @@ impl RunLines {
             Expr::MethodCall(call) if call.method == "bind" => self.add(&call.receiver),
             Expr::Call(call) => {
                 if let Expr::Path(callee) = &*call.func
-                    && CONSTRUCTORS.contains(&&*last_word(&callee.path))
+                    && drivers::makes_statement(&last_word(&callee.path))
                 {
                     call.args.iter().for_each(|argument| self.add(argument));
                 }
@@ -53,8 +47,7 @@ impl RunLines {
 
 impl Visit<'_> for RunLines {
     fn visit_expr_method_call(&mut self, call: &syn::ExprMethodCall) {
-        let name = name_of(&call.method);
-        if RUNNERS.iter().any(|runner| name.starts_with(runner)) {
+        if drivers::runs_string(&name_of(&call.method)) {
             self.add(&call.receiver);
             call.args.iter().for_each(|argument| self.add(argument));
         }

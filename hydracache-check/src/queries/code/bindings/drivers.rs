@@ -10,28 +10,9 @@ use super::without_errors;
 use crate::queries::code::calls::{Callees, Usage};
 use crate::queries::code::scope::Scope;
 use crate::queries::code::text::{arguments, without_conversions};
+use crate::queries::drivers;
 use crate::source::{last_word, name_of, words, wrapped_in};
 use crate::tokens::HOLE;
-
-/// The functions of sqlx that `bind` continues.
-const QUERIES: [&str; 3] = ["query", "query_as", "query_scalar"];
-
-/// The methods of rusqlite, tokio-postgres and mysql that take a list of parameters.
-const LIST_METHODS: [&str; 13] = [
-    "exec",
-    "exec_drop",
-    "exec_first",
-    "exec_map",
-    "execute",
-    "exists",
-    "insert",
-    "query",
-    "query_and_then",
-    "query_map",
-    "query_one",
-    "query_opt",
-    "query_row",
-];
 
 /// The expression that takes the string: `query(..)` in `query(..).bind(id)`.
 pub(in crate::queries::code) fn start_of(expr: &Expr) -> &Expr {
@@ -58,14 +39,13 @@ pub(in crate::queries::code) fn sqlx_name(start: &Expr) -> Option<String> {
         return None;
     }
     let name = suffixes.iter().fold(name, |name, suffix| name.replace(suffix, ""));
-    QUERIES.contains(&&*name).then_some(name)
+    drivers::begins_sqlx_query(&name).then_some(name)
 }
 
 /// Whether it is a call such as `query(..).execute(db)`, which does nothing until it is awaited.
 pub(in crate::queries::code) fn is_future_of_sqlx(call: &ExprMethodCall) -> bool {
-    const RUNS: [&str; 5] = ["execute", "fetch", "fetch_all", "fetch_one", "fetch_optional"];
     call.args.len() == 1
-        && RUNS.iter().any(|name| call.method == name)
+        && drivers::runs_sqlx_query(&name_of(&call.method))
         && sqlx_name(start_of(&call.receiver)).is_some()
 }
 
@@ -135,7 +115,7 @@ impl Scope<'_> {
 
     fn text_before_list(&self, call: &ExprMethodCall, usage: Usage) -> Option<String> {
         let first = call.args.first()?;
-        if !LIST_METHODS.contains(&&*name_of(&call.method)) {
+        if !drivers::takes_parameter_list(&name_of(&call.method)) {
             return None;
         }
         let (text, list) = match self.prepared_in(&call.receiver) {

@@ -23,16 +23,18 @@ pub(super) use self::runs::Runs;
 
 use syn::Expr;
 
+use crate::source::ungrouped;
+
 /// The methods that change only the error of a `Result`.
 const ERROR_ADAPTERS: [&str; 5] = ["context", "inspect_err", "map_err", "with_context", "wrap_err"];
 
 /// The expression inside `?`, `.await` and the methods that change only an error.
 fn without_errors(expr: &Expr) -> &Expr {
+    let expr = ungrouped(expr);
     match expr {
-        Expr::Await(syn::ExprAwait { base: inner, .. })
-        | Expr::Try(syn::ExprTry { expr: inner, .. })
-        | Expr::Paren(syn::ExprParen { expr: inner, .. })
-        | Expr::Group(syn::ExprGroup { expr: inner, .. }) => without_errors(inner),
+        Expr::Await(syn::ExprAwait { base: inner, .. }) | Expr::Try(syn::ExprTry { expr: inner, .. }) => {
+            without_errors(inner)
+        }
         Expr::MethodCall(call) if ERROR_ADAPTERS.iter().any(|name| call.method == name) => {
             without_errors(&call.receiver)
         }

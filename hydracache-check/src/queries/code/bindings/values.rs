@@ -5,7 +5,7 @@ use syn::{Expr, FnArg, Ident, Member, Pat, Receiver, ReceiverKind, UnOp};
 use super::types::EXTRACTORS;
 use crate::queries::bindings::{ELEMENT, Id, RESULT, Type, Value};
 use crate::queries::code::scope::Scope;
-use crate::source::{last_word, name_of, wrapped_in};
+use crate::source::{last_word, name_of, ungrouped, wrapped_in};
 
 /// The variables in a pattern that hold an argument.
 pub(in crate::queries::code) type Held = Vec<(String, Value)>;
@@ -135,11 +135,10 @@ impl Scope<'_> {
     }
 
     pub(in crate::queries::code) fn value_of(&self, expr: &Expr) -> Option<Value> {
+        let expr = ungrouped(expr);
         match expr {
             Expr::Reference(syn::ExprReference { expr: inner, mutability: None, .. })
-            | Expr::Unary(syn::ExprUnary { expr: inner, op: UnOp::Deref(_), .. })
-            | Expr::Paren(syn::ExprParen { expr: inner, .. })
-            | Expr::Group(syn::ExprGroup { expr: inner, .. }) => self.value_of(inner),
+            | Expr::Unary(syn::ExprUnary { expr: inner, op: UnOp::Deref(_), .. }) => self.value_of(inner),
             Expr::Path(path) if !self.is_opaque => {
                 let value = self.variable(expr)?.value.as_ref()?;
                 is_written_out(path.path.get_ident()?).then(|| value.clone())

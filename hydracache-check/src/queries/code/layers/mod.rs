@@ -16,8 +16,9 @@ use super::fields::Fields;
 use super::scope::{Scope, Types, Variable, has_type};
 use super::strings::function_called_by;
 use crate::queries::completion::{Connection, QueryOn, Shared};
+use crate::queries::drivers;
 use crate::queries::effects::Names;
-use crate::source::{ModuleId, Source, last_word, line_of, name_of};
+use crate::source::{ModuleId, Source, last_word, line_of, name_of, ungrouped};
 
 /// What is known about all functions.
 #[derive(Default)]
@@ -117,15 +118,11 @@ impl<'a> Sharing<'a> {
         let Some(first) = call.args.first() else { return };
         match (name, call.args.len()) {
             // `query(..).execute(db)`
-            ("execute" | "fetch" | "fetch_all" | "fetch_one" | "fetch_optional", 1)
-                if self.is_query(&call.receiver) =>
-            {
+            (_, 1) if drivers::runs_sqlx_query(name) && self.is_query(&call.receiver) => {
                 self.add_query(name, first, None);
             }
-            // `db.execute(sql, parameters)`
-            ("batch_execute" | "execute_raw" | "execute_unprepared", 1)
-            | ("exec_drop" | "execute" | "query" | "query_one" | "query_opt", 2) => {
-                self.add_query(name, &call.receiver, None);
+            (_, count) if drivers::runs_on_receiver(name, count) => {
+                self.add_query(name, &call.receiver, None)
             }
             ("execute", 1) if self.is_query(first) || is_statement(first) => {
                 self.add_query(name, &call.receiver, None);
@@ -171,6 +168,7 @@ impl<'a> Sharing<'a> {
 
     /// The parameter in `&work`, `&mut *work.0.lock().await` or `Posts::new(work)`.
     fn parameter_in(&self, expr: &Expr) -> Option<usize> {
+        let expr = ungrouped(expr);
         match expr {
             Expr::Path(path) => {
                 let name = name_of(path.path.get_ident()?);
@@ -181,7 +179,6 @@ impl<'a> Sharing<'a> {
             Expr::MethodCall(call) if call.method == "connect" => None,
             Expr::Reference(syn::ExprReference { expr: inner, .. })
             | Expr::Unary(syn::ExprUnary { expr: inner, .. })
-            | Expr::Paren(syn::ExprParen { expr: inner, .. })
             | Expr::Try(syn::ExprTry { expr: inner, .. })
             | Expr::Await(syn::ExprAwait { base: inner, .. })
             | Expr::Field(syn::ExprField { base: inner, .. }) => self.parameter_in(inner),
@@ -267,7 +264,7 @@ fn is_pool(_: &Scope, types: &Types) -> bool {
 
 /// Whether it is SQL in a string, or a call such as `Statement::from_string(..)` of SeaORM.
 fn is_statement(argument: &Expr) -> bool {
-    let is_constructor = |name: String| name == "from_string" || name == "from_sql_and_values";
+    let is_constructor = |name: String| drivers::makes_sea_orm_statement(&name);
     matches!(argument, Expr::Lit(_)) || function_called_by(argument).is_some_and(is_constructor)
 }
 

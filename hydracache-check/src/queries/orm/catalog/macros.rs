@@ -6,6 +6,7 @@ use syn::{Ident, ImplItem, Item, Token, TraitItem};
 
 use super::attributes::identifiers;
 use super::{Catalog, items};
+use crate::queries::drivers;
 use crate::queries::effects::Names;
 use crate::source::{Source, last_word, name_of};
 
@@ -57,30 +58,9 @@ pub(super) fn statement_macros(source: &Source) -> Names {
 }
 
 fn suggests_statement(words: &[String]) -> bool {
-    const WORDS: [&str; 19] = [
-        "ActiveModel",
-        "Entity",
-        "cascade_delete",
-        "delete",
-        "delete_many",
-        "exec",
-        "exec_with_returning",
-        "execute",
-        "find_by_id",
-        "get_result",
-        "get_results",
-        "insert_into",
-        "insert_many",
-        "replace_into",
-        "save",
-        "save_changes",
-        "table",
-        "update",
-        "update_many",
-    ];
     // Collections have an `insert` too, but nobody awaits it.
     let awaits = words.iter().any(|word| word == "await");
-    words.iter().any(|word| WORDS.contains(&word.as_str()) || (awaits && word == "insert"))
+    words.iter().any(|word| drivers::suggests_orm_statement(word) || (awaits && word == "insert"))
 }
 
 fn calls_in(item: &Item) -> Vec<&syn::Macro> {

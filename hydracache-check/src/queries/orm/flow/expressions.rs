@@ -5,7 +5,7 @@ use syn::{Expr, Lit};
 
 use super::{Clause, Flow, Usage};
 use crate::queries::orm::value::Value;
-use crate::source::{FunctionKind, words};
+use crate::source::{FunctionKind, ungrouped, words};
 
 impl Flow<'_> {
     pub(crate) fn value(&mut self, expr: &Expr) -> Value {
@@ -22,6 +22,7 @@ impl Flow<'_> {
     }
 
     fn evaluate(&mut self, expr: &Expr) -> Value {
+        let expr = ungrouped(expr);
         match expr {
             Expr::Lit(syn::ExprLit { lit: Lit::Str(text), .. }) => Value::Text(text.value()),
             Expr::Lit(_) => Value::Plain,
@@ -34,8 +35,6 @@ impl Flow<'_> {
             Expr::Reference(reference) if reference.mutability.is_some() => self.lend(&reference.expr),
             Expr::Reference(syn::ExprReference { expr, .. })
             | Expr::Try(syn::ExprTry { expr, .. })
-            | Expr::Paren(syn::ExprParen { expr, .. })
-            | Expr::Group(syn::ExprGroup { expr, .. })
             | Expr::Unary(syn::ExprUnary { expr, op: syn::UnOp::Deref(_), .. }) => self.value(expr),
             Expr::Block(syn::ExprBlock { block, .. }) | Expr::Async(syn::ExprAsync { block, .. }) => {
                 self.block(&block.stmts)

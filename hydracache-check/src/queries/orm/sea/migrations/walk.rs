@@ -12,7 +12,9 @@ use syn::{Expr, FnArg, Lit, Pat, Stmt};
 use super::builders::Builder;
 use super::terms::Term;
 use crate::queries::orm::catalog::Catalog;
-use crate::source::{Function, FunctionId, Unreadable, last_word, macro_contents, name_of, read_text, words};
+use crate::source::{
+    Function, FunctionId, Unreadable, last_word, macro_contents, name_of, read_text, ungrouped, words,
+};
 
 /// A migration that fills its tables may call much of the program, and that code may be recursive.
 const MAX_CALLS: usize = 10_000;
@@ -144,6 +146,7 @@ impl<'a> Walk<'a> {
     }
 
     pub(super) fn term(&mut self, expr: &Expr) -> Term {
+        let expr = ungrouped(expr);
         match expr {
             Expr::Lit(syn::ExprLit { lit: Lit::Str(text), .. }) => self.string(text.value()),
             Expr::Path(path) => self.path(&words(&path.path)),
@@ -153,8 +156,6 @@ impl<'a> Walk<'a> {
             Expr::Reference(syn::ExprReference { expr, .. })
             | Expr::Await(syn::ExprAwait { base: expr, .. })
             | Expr::Try(syn::ExprTry { expr, .. })
-            | Expr::Paren(syn::ExprParen { expr, .. })
-            | Expr::Group(syn::ExprGroup { expr, .. })
             | Expr::Unary(syn::ExprUnary { expr, .. }) => self.term(expr),
             Expr::Block(inner) => self.block(&inner.block.stmts),
             Expr::Tuple(syn::ExprTuple { elems, .. }) | Expr::Array(syn::ExprArray { elems, .. }) => {
