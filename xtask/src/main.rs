@@ -63,6 +63,7 @@ fn run(task: Task) -> anyhow::Result<()> {
         Task::Workloads { commit, record } => workloads::run(commit.as_deref(), record),
         Task::Mistakes { only, record } => mistakes::run(&only.unwrap_or_default(), record),
         Task::FixMode { only } => mistakes::fix_mode::run(&only.unwrap_or_default()),
+        Task::Edits { only } => mistakes::edits::run(&only.unwrap_or_default()),
         Task::Models => suite::run_models(),
         Task::LintModels => suite::models::lint(),
         Task::Prepare => suite::prepare(),

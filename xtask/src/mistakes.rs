@@ -1,6 +1,7 @@
 //! `cargo xtask mistakes`: each mistake that is planted in a service makes a value stale, `hydracache-check`
 //! reports it, and each printed fix makes the value fresh. `tests/services/README.md` has the format.
 
+pub(crate) mod edits;
 pub(crate) mod fix_mode;
 mod mistake;
 mod program;

@@ -4,6 +4,8 @@ use forum::{boards, posts, topics, users};
 use sqlx::sqlite::SqlitePoolOptions;
 use sqlx::{AssertSqlSafe, SqlitePool};
 
+use super::workload::migrations_with_rows;
+
 pub const READS: &[&str] = &["user", "by_email", "heading", "topics_of", "search", "posts_of", "topic_size"];
 
 /// Each write with its weight.
@@ -39,9 +41,8 @@ impl Service {
     }
 
     pub async fn create(&self, numbers: &str) {
-        let tables = include_str!("../forum/migrations/1_tables.sql");
-        let view = include_str!("../forum/migrations/2_topic_sizes.sql");
-        sqlx::raw_sql(AssertSqlSafe([numbers, tables, view, ROWS].concat())).execute(&self.0).await.unwrap();
+        let tables = migrations_with_rows("migrations", ROWS);
+        sqlx::raw_sql(AssertSqlSafe([numbers, &tables].concat())).execute(&self.0).await.unwrap();
     }
 
     pub async fn call_before_commit(&self, hook: impl Fn() + Send + 'static) {

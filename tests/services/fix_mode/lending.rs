@@ -8,6 +8,8 @@ use lending::books::{Book, Retitle};
 use lending::members::Contact;
 use lending::{authors, books, loans, members};
 
+use super::workload::migrations_with_rows;
+
 pub const READS: &[&str] = &["byline", "works", "novels", "borrowers", "member_name"];
 
 /// Each write with its weight.
@@ -42,8 +44,8 @@ impl Service {
     }
 
     pub async fn create(&self, numbers: &str) {
-        let tables = include_str!("../lending/migrations/2026-01-05-090000_catalog/up.sql");
-        self.0.lock().unwrap().batch_execute(&[numbers, tables, ROWS].concat()).unwrap();
+        let tables = migrations_with_rows("migrations", ROWS);
+        self.0.lock().unwrap().batch_execute(&[numbers, &tables].concat()).unwrap();
     }
 
     /// Diesel has no commit hook, so this runs before each statement, including `COMMIT`.

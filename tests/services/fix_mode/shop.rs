@@ -3,6 +3,7 @@
 use sqlx::AssertSqlSafe;
 use sqlx::sqlite::SqlitePoolOptions;
 
+use super::workload::migrations_with_rows;
 use crate::shop::Shop;
 
 pub const READS: &[&str] = &["page", "price", "spent"];
@@ -14,7 +15,7 @@ pub const WRITES: &[(&str, usize)] = &[
     ("set_price", 10),
     ("set_discount", 5),
     ("rename_brand", 2),
-    ("close", 1),
+    ("close_account", 1),
 ];
 
 pub const UNCACHED_WRITES: &[&str] = &["set_discount", "rename_brand"];
@@ -35,8 +36,8 @@ impl Service {
     }
 
     pub async fn create(&self, numbers: &str) {
-        let tables = include_str!("../shop/store/migrations/20260101000000_tables.up.sql");
-        sqlx::raw_sql(AssertSqlSafe([numbers, tables, ROWS].concat())).execute(&self.0.pool).await.unwrap();
+        let tables = migrations_with_rows("store/migrations", ROWS);
+        sqlx::raw_sql(AssertSqlSafe([numbers, &tables].concat())).execute(&self.0.pool).await.unwrap();
     }
 
     pub async fn call_before_commit(&self, hook: impl Fn() + Send + 'static) {
@@ -66,7 +67,7 @@ impl Service {
             "set_price" => drop(shop.catalog.set_price(id, step.into()).await),
             "set_discount" => drop(shop.catalog.set_discount(id, step.into()).await),
             "rename_brand" => drop(shop.catalog.rename_brand(id, &format!("Text {step}")).await),
-            "close" => drop(shop.close_account(id).await),
+            "close_account" => drop(shop.close_account(id).await),
             _ => unreachable!(),
         }
     }

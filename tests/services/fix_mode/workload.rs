@@ -1,11 +1,11 @@
 //! Seeded requests, whose answers are compared with the database.
 //!
-//! `cargo xtask fix-mode` adds this module to the tests of a service, with that service's file as `service`.
+//! The tasks `fix-mode` and `edits` add this module to a service's tests, with its requests as `service`.
 
 use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::{Arc, Mutex};
-use std::{env, mem, thread};
+use std::{env, fs, mem, thread};
 
 use hydracache::Runtime;
 use tokio::runtime::Handle;
@@ -22,8 +22,25 @@ async fn no_value_is_stale() {
         changing.extend(runtime.scope(race(seed)).await);
         assert_eq!(runtime.problems(), [""; 0]);
     }
-    let cached = WRITES.iter().map(|(write, _)| *write).filter(|write| !UNCACHED_WRITES.contains(write));
-    assert_eq!(changing, cached.collect(), "these writes must change a value");
+    assert_eq!(changing, cached_writes(), "these writes must change a value");
+}
+
+/// A shorter race, for an edited service. It allows problems, because `fix` leaves tags that nothing carries.
+#[tokio::test(flavor = "multi_thread", worker_threads = 1)]
+async fn starts_and_stays_fresh() {
+    Runtime::builder().install().expect("the service must start");
+    let mut changing = BTreeSet::new();
+    for seed in 0..16 {
+        changing.extend(Runtime::isolated().scope(race(seed)).await);
+        if changing.is_superset(&cached_writes()) {
+            break;
+        }
+    }
+    assert_eq!(changing, cached_writes(), "these writes must change a value");
+}
+
+fn cached_writes() -> BTreeSet<&'static str> {
+    WRITES.iter().map(|(write, _)| *write).filter(|write| !UNCACHED_WRITES.contains(write)).collect()
 }
 
 /// Returns the writes that have changed a value.
@@ -110,6 +127,20 @@ async fn open(name: &str, rows: i64) -> (Service, Service) {
     );
     writer.create(&numbers).await;
     (writer, Service::connect(&file).await)
+}
+
+/// The rows follow the first migration, so that they also fit if an edit adds a migration.
+pub fn migrations_with_rows(directory: &str, rows: &str) -> String {
+    let mut files = Vec::new();
+    for entry in fs::read_dir(directory).unwrap() {
+        let path = entry.unwrap().path();
+        files.push(if path.is_dir() { path.join("up.sql") } else { path });
+    }
+    files.retain(|file| !file.to_string_lossy().ends_with(".down.sql"));
+    files.sort();
+    let mut scripts: Vec<_> = files.iter().map(|file| fs::read_to_string(file).unwrap()).collect();
+    scripts.insert(1, rows.to_owned());
+    scripts.concat()
 }
 
 async fn read_all(service: &Service, ids: i64) -> Vec<String> {

@@ -2,11 +2,12 @@
 //! and no value goes stale. `tests/services/README.md` has the method and the figures.
 
 use std::fs;
+use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, bail, ensure};
 
 use super::SERVICES;
-use super::program::{Outcome, Program};
+use super::program::{Mode, Outcome, Program};
 use super::service::{self, Files, Service};
 use super::sources::{self, Fault};
 use crate::workspace;
@@ -42,7 +43,7 @@ pub(crate) fn run(only: &str) -> anyhow::Result<()> {
 }
 
 fn prove(service: &Service, name: &str, original: &Files, faults: &[Fault]) -> anyhow::Result<()> {
-    let workload = workload(name);
+    let workload = workload(&requests_of(name));
     service.write_copy(original.clone(), &workload)?;
     let by_hand = loads_if_fresh(&service.build_copy()?).context("with the tags by hand")?;
 
@@ -80,17 +81,21 @@ fn ensure_recorded(readme: &str, name: &str, loads: [u32; 3]) -> anyhow::Result<
     Ok(())
 }
 
+/// The file with the requests of a service.
+pub(super) fn requests_of(name: &str) -> PathBuf {
+    workspace::root().join(format!("{SERVICES}/fix_mode/{name}.rs"))
+}
+
 /// The modules that a service's test program needs for its workload.
-fn workload(name: &str) -> String {
+pub(super) fn workload(requests: &Path) -> String {
     let root = workspace::root();
     let modules = [
-        ("random", "tests/tools/src/random.rs".to_owned()),
-        ("service", format!("{SERVICES}/fix_mode/{name}.rs")),
-        ("workload", format!("{SERVICES}/fix_mode/workload.rs")),
+        ("random", root.join("tests/tools/src/random.rs")),
+        ("service", requests.to_owned()),
+        ("workload", root.join(SERVICES).join("fix_mode/workload.rs")),
     ];
-    let modules = modules.map(|(module, file)| {
-        format!("\n#[cfg(test)]\n#[path = r\"{}\"]\nmod {module};\n", root.join(file).display())
-    });
+    let modules = modules
+        .map(|(module, file)| format!("\n#[cfg(test)]\n#[path = r\"{}\"]\nmod {module};\n", file.display()));
     modules.concat()
 }
 
@@ -98,7 +103,7 @@ fn workload(name: &str) -> String {
 fn loads_after_fix(service: &Service, marked: Files, workload: &str) -> anyhow::Result<u32> {
     service.write_copy(marked, workload)?;
     let before = service.read_copy()?;
-    let Outcome::Panicked(message) = service.build_copy()?.run_fix_mode()? else {
+    let Outcome::Panicked(message) = service.build_copy()?.run_check(Mode::Fix)? else {
         bail!("the check passes without tags");
     };
     let written = service.read_copy()?;
@@ -108,7 +113,7 @@ fn loads_after_fix(service: &Service, marked: Files, workload: &str) -> anyhow::
     if let Some(report) = program.report()? {
         bail!("the check still fails:\n{report}");
     }
-    if let Outcome::Panicked(message) = program.run_fix_mode()? {
+    if let Outcome::Panicked(message) = program.run_check(Mode::Fix)? {
         bail!("the second run of the fix mode fails:\n{message}");
     }
     ensure!(service.read_copy()? == written, "the second run of the fix mode has changed a file");
@@ -150,7 +155,7 @@ mod tests {
         assert_eq!(directories.len(), FAULTS.len());
         for (directory, (name, _)) in directories.into_iter().zip(FAULTS) {
             assert!(directory.ends_with(name));
-            assert!(directory.with_file_name("fix_mode").join(format!("{name}.rs")).exists());
+            assert!(requests_of(name).exists());
             let original = service::edited(directory, []).unwrap();
             assert_ne!(sources::without_tags(&original).unwrap(), original);
         }

@@ -1,10 +1,11 @@
 //! The file that describes one mistake.
 
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use anyhow::{Context as _, bail, ensure};
 
-const SECTION: &str = "\n=== ";
+pub(super) const SECTION: &str = "\n=== ";
 
 /// How the lines of a report begin that tell the user what to change.
 const ADVICE: [&str; 4] = ["fix:", "fix, ", "or, ", "and "];
@@ -32,7 +33,7 @@ pub(super) struct Fix {
 
 #[derive(Debug)]
 pub(super) struct Edit {
-    pub(super) file: PathBuf,
+    file: PathBuf,
     /// `None` appends to the file.
     old: Option<String>,
     new: String,
@@ -89,7 +90,7 @@ impl Fix {
 }
 
 impl Edit {
-    fn parse(heading: &str, body: String) -> anyhow::Result<Self> {
+    pub(super) fn parse(heading: &str, body: String) -> anyhow::Result<Self> {
         match heading.split_once(' ') {
             Some(("append", file)) => Ok(Self { file: file.into(), old: None, new: body }),
             Some(("edit", file)) => {
@@ -101,7 +102,13 @@ impl Edit {
         }
     }
 
-    pub(super) fn apply(&self, text: &str) -> anyhow::Result<String> {
+    pub(super) fn apply_in(&self, files: &mut BTreeMap<PathBuf, String>) -> anyhow::Result<()> {
+        let text = files.entry(self.file.clone()).or_default();
+        *text = self.apply(text)?;
+        Ok(())
+    }
+
+    fn apply(&self, text: &str) -> anyhow::Result<String> {
         let Some(old) = &self.old else { return Ok(format!("{text}\n{}\n", self.new)) };
         let count = text.matches(old).count();
         ensure!(count == 1, "{} has this text {count} times instead of once:\n{old}", self.file.display());

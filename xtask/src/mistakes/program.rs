@@ -1,7 +1,9 @@
 //! The test program of an edited service, and what its tests say.
 
+use std::fs::File;
 use std::path::PathBuf;
 use std::process::Command;
+use std::time::SystemTime;
 
 use anyhow::{Context as _, bail, ensure};
 
@@ -39,6 +41,13 @@ pub(super) fn scenario(body: &str) -> String {
     format!("\n#[cfg(test)]{}", SCENARIO.replace("BODY", body))
 }
 
+/// How the check may change the source.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Mode {
+    Fix,
+    Prune,
+}
+
 pub(super) enum Outcome {
     /// With what the test has printed.
     Passed(String),
@@ -64,8 +73,17 @@ impl Program {
         }
     }
 
-    pub(super) fn run_fix_mode(&self) -> anyhow::Result<Outcome> {
-        self.run(CHECK, &[("HYDRACACHE_CHECK", "fix")])
+    pub(super) fn run_check(&self, mode: Mode) -> anyhow::Result<Outcome> {
+        let value = match mode {
+            Mode::Fix => "fix",
+            Mode::Prune => "prune",
+        };
+        self.run(CHECK, &[("HYDRACACHE_CHECK", value)])
+    }
+
+    /// Call it after restoring the program's source. The check changes no file that is newer than it.
+    pub(super) fn touch(&self) -> anyhow::Result<()> {
+        Ok(File::options().write(true).open(&self.file)?.set_modified(SystemTime::now())?)
     }
 
     /// The findings of the check, or `None` if it passes.

@@ -69,6 +69,10 @@ impl<'a> Service<'a> {
         self.replace_copy(&files)
     }
 
+    pub(super) fn path_in_copy(&self, file: &str) -> PathBuf {
+        self.copy.join(file)
+    }
+
     /// The files of the copy, which the fix mode may have changed.
     pub(super) fn read_copy(&self) -> anyhow::Result<Files> {
         edited(&self.copy, [])
@@ -76,15 +80,15 @@ impl<'a> Service<'a> {
 
     pub(super) fn build_copy(&self) -> anyhow::Result<Program> {
         let mut flags = self.build_dependencies(self.package)?;
-        if let Some(library) = library_of(self.package) {
-            let file = self.compile(self.package, library, &flags)?;
-            flags.push(format!("--extern={}={}", library.name, file.display()));
-        }
-        // The workload of the fix mode needs tokio, even if the service does not.
+        // The workload and some edits need tokio, even if the service does not.
         if !flags.iter().any(|flag| flag.starts_with("--extern=tokio=")) {
             let of_runtime = libraries::dependencies(self.metadata, "hydracache-runtime")?;
             let tokio = of_runtime.iter().find(|dependency| dependency.name == "tokio");
             flags.extend(tokio.and_then(|tokio| self.libraries.extern_flag(tokio)));
+        }
+        if let Some(library) = library_of(self.package) {
+            let file = self.compile(self.package, library, &flags)?;
+            flags.push(format!("--extern={}={}", library.name, file.display()));
         }
         let file = self.compile(self.package, self.tests, &flags)?;
         Ok(Program { file, package_directory: self.copy.clone() })
@@ -153,8 +157,7 @@ pub(super) fn edited<'e>(service: &Path, edits: impl IntoIterator<Item = &'e Edi
         }
     }
     for edit in edits {
-        let text = files.entry(edit.file.clone()).or_default();
-        *text = edit.apply(text)?;
+        edit.apply_in(&mut files)?;
     }
     Ok(files)
 }

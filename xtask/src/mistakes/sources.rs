@@ -1,24 +1,28 @@
 //! Changes to the attributes of a service. They rely on rustfmt's layout, and the build shows if that fails.
 
+use std::path::Path;
+
 use anyhow::{Context as _, ensure};
 
 use super::service::Files;
 
 /// Leaves only the marks on the reads, as in `#[cached(skip(db))]`.
 pub(super) fn without_tags(files: &Files) -> anyhow::Result<Files> {
-    let files = with_lines(files, |line| {
-        if line.trim_start().starts_with("#[invalidates(") || line.contains(".invalidates_tag(") {
-            return String::new();
-        }
-        let Some((before, tags)) = line.split_once("tags = [") else { return line.to_owned() };
-        let after = tags.split_once(']').map_or(tags, |(_, after)| after);
-        format!("{}{after}", before.trim_end_matches(", ")).replace("#[cached()]", "#[cached]")
-    });
+    let files = with_lines(files, line_without_tags);
     for (path, text) in &files {
         let is_left = text.contains("invalidates(") || text.contains("tags =");
         ensure!(!is_left, "cannot remove the tags of {}", path.display());
     }
     Ok(files)
+}
+
+pub(super) fn line_without_tags(line: &str) -> String {
+    if line.trim_start().starts_with("#[invalidates(") || line.contains(".invalidates_tag(") {
+        return String::new();
+    }
+    let Some((before, tags)) = line.split_once("tags = [") else { return line.to_owned() };
+    let after = tags.split_once(']').map_or(tags, |(_, after)| after);
+    format!("{}{after}", before.trim_end_matches(", ")).replace("#[cached()]", "#[cached]")
 }
 
 /// Removes `#[derive(HydraCacheEntity)]`, which gives tags to the values of a read.
@@ -33,11 +37,15 @@ pub(super) fn without_entities(files: &Files) -> Files {
 fn with_lines(files: &Files, change: fn(&str) -> String) -> Files {
     let mut files = files.clone();
     for (path, text) in &mut files {
-        if path.extension().is_some_and(|extension| extension == "rs") {
+        if is_rust(path) {
             *text = text.split_inclusive('\n').map(change).collect();
         }
     }
     files
+}
+
+pub(super) fn is_rust(path: &Path) -> bool {
+    path.extension().is_some_and(|extension| extension == "rs")
 }
 
 /// A fault that is planted in the written attributes.
