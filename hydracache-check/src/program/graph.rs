@@ -67,7 +67,10 @@ impl Graph {
         };
         let writing = with_callers(|statement| {
             !statement.changes.is_empty()
-                || statement.doubts.iter().any(|doubt| matches!(doubt, Doubt::Write { .. }))
+                || statement
+                    .doubts
+                    .iter()
+                    .any(|doubt| matches!(doubt, Doubt::Write { .. } | Doubt::UnknownArgument { .. }))
         });
         let querying = with_callers(|_| true);
         let mut graph =

@@ -117,3 +117,29 @@ pub(crate) fn fails_without_row(method: &str, arguments: usize) -> bool {
     matches!(method, "fetch_one" | "get_result" | "query_one" | "query_row")
         || (method, arguments) == ("first", 1)
 }
+
+/// The methods that return `Ok(None)` instead.
+pub(crate) fn returns_optional_row(method: &str) -> bool {
+    matches!(method, "fetch_optional" | "one" | "query_opt")
+}
+
+/// The calls that end when the database has answered.
+pub(crate) fn waits_for_database(name: &str) -> bool {
+    sends_statement(name)
+        || runs_string(name)
+        || matches!(
+            name,
+            "all" | "count" | "delete" | "first" | "insert" | "one" | "query" | "save" | "update"
+        )
+        || matches!(name, "cascade_delete" | "interact" | "save_changes" | "simple_query" | "stream")
+}
+
+/// The calls that get a connection or give it back, and that run no statement of the program.
+pub(crate) fn manages_connection(name: &str) -> bool {
+    name.starts_with("prepare")
+        || matches!(name, "acquire" | "close" | "connect" | "get" | "get_conn" | "rollback")
+}
+
+pub(crate) fn is_pool(type_name: &str) -> bool {
+    type_name.ends_with("Pool") || matches!(type_name, "DatabaseConnection" | "DbConn")
+}

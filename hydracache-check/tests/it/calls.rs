@@ -1,6 +1,6 @@
 //! Which function a call means. Each write has a covered caller, so only a call from `f` is reported.
 
-use crate::project::{Project, assert_cases, assert_contains, stale_in_club};
+use crate::project::{Project, assert_cases, assert_contains, pairs, stale_in_club};
 
 const STORE: &str = r#"
     mod store {
@@ -156,4 +156,13 @@ fn a_string_with_a_choice_is_read_once_for_each_branch() {
         ),
     ];
     assert_cases(&cases, |body| Project::with_code(&format!("fn f() {{ {body}; }}")).facts());
+}
+
+#[test]
+fn a_trait_on_the_pool_is_followed_through_an_alias_of_the_driver() {
+    let code = r#"trait Offers { fn title(&self); }
+        impl Offers for sqlx::Pool<Sqlite> { fn title(&self) { query("select title from offers"); } }
+        fn load() { with(db) } fn with(db: &sqlx::SqlitePool) { db.title() }
+        fn f() { query("delete from offers"); }"#;
+    assert_eq!(pairs(Project::with_store(code, "").with_offers()), "f>offer");
 }

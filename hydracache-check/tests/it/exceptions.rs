@@ -1,6 +1,6 @@
 //! What each exception allows, and the mistakes in exceptions.
 
-use crate::project::{Project, assert_contains, failures, pairs};
+use crate::project::{Project, assert_contains, failures, listed, pairs};
 
 #[test]
 fn an_exception_allows_only_its_subject() {
@@ -54,16 +54,29 @@ fn each_wrong_exception_has_its_own_error() {
             "has an ambiguous name: `save`\n  fix: write `a::save` or `b::save`",
         ),
         (check().allow_write("a::save", " "), "has no reason"),
-        (check().allow_write("b::save", "why"), "is not needed\n  fix: remove it"),
-        (check().allow_pair("a::save", "card", "why"), "is not needed"),
-        (check().allow_read("card", "why"), "is not needed"),
-        (check().allow_table("users", "why"), "is not needed"),
-        (check().allow_column("users.name", "why"), "is not needed"),
-        (check().allow_no_schema("why"), "is not needed"),
-        (project.alone().skip_path("docs", "why"), "is not needed"),
+        (check().allow_clock("a::save", "why"), "there is no cached function `a::save`"),
         (project.alone().skip_path("gone", "why"), "has an unknown path"),
         (check().directory("gone"), "`.directory(\"gone\")` cannot be read"),
     ] {
         assert_contains(&failures(wrong), error);
+    }
+}
+
+#[test]
+fn an_exception_that_is_not_needed_is_only_listed() {
+    let project = Project::of(&[("app/lib.rs", "fn save() {}"), ("docs/notes.txt", "")]);
+    let check = || project.with_club();
+    for (needless, name) in [
+        (check().allow_write("save", "why"), "allow_write"),
+        (check().allow_pair("save", "card", "why"), "allow_pair"),
+        (check().allow_read("card", "why"), "allow_read"),
+        (check().allow_clock("card", "why"), "allow_clock"),
+        (check().allow_table("users", "why"), "allow_table"),
+        (check().allow_column("users.name", "why"), "allow_column"),
+        (check().allow_no_schema("why"), "allow_no_schema"),
+        (check().skip_path(project.path().join("docs"), "why"), "skip_path"),
+    ] {
+        assert_eq!(failures(needless.clone()), "");
+        assert_contains(&listed(needless, "not needed"), name);
     }
 }

@@ -132,10 +132,11 @@ fn only_a_write_that_does_nothing_else_is_a_counter() {
     let cases = [
         ("", r#"query("update boats b set views = b.views + 1 where id = $1")"#, true),
         ("", r#"query("update boats set seen_at = datetime('now')")"#, true),
-        ("", r#"query("update boats set views = views + $1")"#, false),
+        ("", r#"query("update boats set views = views + $1")"#, true),
         ("", r#"query("update boats set views = views + 1, name = $1")"#, false),
         ("", r#"query("update boats set views = views + 1"); query("delete from boats")"#, false),
         (DIESEL, "diesel::update(boats::table).set(boats::views.eq(boats::views + 1)).execute(db)", true),
+        (DIESEL, "diesel::update(boats::table).set(boats::views.eq(boats::views + batch)).execute(db)", true),
         (DIESEL, "diesel::update(boats::table).set(boats::seen_at.eq(now)).execute(db)", true),
         (DIESEL, "diesel::update(boats::table).set(boats::views.eq(0)).execute(db)", false),
         (

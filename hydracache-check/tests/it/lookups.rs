@@ -1,6 +1,6 @@
 //! Which lookups by key must follow an insert, although no other write concerns them.
 
-use crate::project::{Project, pairs, program};
+use crate::project::{Project, assert_cases, pairs, program};
 
 #[test]
 fn a_lookup_that_can_succeed_without_its_row_follows_inserts() {
@@ -9,4 +9,88 @@ fn a_lookup_that_can_succeed_without_its_row_follows_inserts() {
         pairs(program("lookups").directory(project.path())),
         "f>ban_count f>error_as_value f>first_of_all f>is_banned f>last_reason f>left_early f>with_a_count"
     );
+}
+
+fn stale_after_insert(store: &str) -> String {
+    let store = store.replace("QUERY", r#"query("select ends_at from offers where id = ?").bind(id)"#);
+    let insert = r#"fn f() { query("insert into offers values (1)").execute(db); }"#;
+    pairs(Project::with_store(&format!("{insert}\n{store}"), "").with_offers())
+}
+
+#[test]
+fn a_lookup_that_cannot_cache_a_missing_row_needs_no_insert() {
+    let cases = [
+        "fn load() { let end = QUERY.fetch_one(db).await?; Ok(end + 1) }",
+        "fn load() { if id == 0 { return Ok(0); }\n Ok(Offer { end: QUERY.fetch_one(db).await? }) }",
+        "fn load() { let row = QUERY.fetch_optional(db).await?; let row = row.ok_or(Missing)?; Ok(row) }",
+        "fn load() { let Some(row) = QUERY.fetch_optional(db).await? else { bail!(\"missing\") }; Ok(row) }",
+        "fn load() { match QUERY.fetch_optional(db).await? { Some(row) => Ok(row), None => Err(Missing) } }",
+        "fn load() { if let Some(row) = QUERY.fetch_optional(db).await? { Ok(row) } else { Err(Missing) } }",
+        "fn load() { find().await?.context(\"missing\") }\n fn find() { QUERY.fetch_optional(db).await }",
+        "fn load() { one(\"select title from offers where id = ?\") }\n fn one(sql: &str) { query(sql).fetch_one(db) }",
+        "fn load() { let prepared = QUERY;\n let end = prepared.fetch_one(db)?;\n query(\"select 1 from clicks\").fetch_all(db) }",
+        "fn load_optional() { QUERY.fetch_optional(db).await.unwrap() }",
+    ];
+    assert_cases(&cases.map(|code| (code, "")), stale_after_insert);
+}
+
+#[test]
+fn any_other_use_of_a_missing_row_may_be_cached() {
+    let cases = [
+        "fn load() { QUERY.fetch_optional(db).await?.or_else(built_in).ok_or(Missing) }",
+        "fn load() { Ok(QUERY.fetch_one(db).await.unwrap_or(0)) }",
+        "fn load() { let row = QUERY.fetch_optional(db).await?; if strict { row.ok_or(Missing)?; } Ok(row) }",
+        "fn load() { match QUERY.fetch_one(db).await { Err(RowNotFound) => Ok(0), other => other } }",
+        "fn load() { let Some(row) = QUERY.fetch_optional(db).await? else { if a { return Ok(0); } bail!(\"no\") }; Ok(row) }",
+        "fn load() { Ok(find().unwrap_or_default()) }\n fn find() { Ok(QUERY.fetch_one(db)?) }",
+        "fn load() { let find = || Ok(QUERY.fetch_one(db)?); Ok(find().unwrap_or(0)) }",
+        "fn load() { let row = QUERY.fetch_optional(db)?; Ok(format!(\"{row:?}\")) }",
+        "fn load() { query(\"select 1 from offers where id = ? union all select 0\").fetch_one(db) }",
+        "fn load() { query(\"select 1 from clicks left join offers on offers.id = ?\").fetch_one(db) }",
+    ];
+    assert_cases(&cases.map(|code| (code, "f>offer")), stale_after_insert);
+}
+
+#[test]
+fn only_a_join_with_its_children_hides_a_new_parent() {
+    let cases = [
+        ("select title from clicks c join offers o on o.id = c.offer_id", ""),
+        ("with c as (select offer_id from clicks) select title from c join offers o on o.id = c.offer_id", ""),
+        ("select title from clicks c, offers o where o.id = 2", "f>offer"),
+        (
+            "with c as (select offer_id from clicks) select title from offers o left join c on c.offer_id = o.id
+            where o.id in (select value from json_each(?))",
+            "f>offer",
+        ),
+    ];
+    assert_cases(&cases, |sql| stale_after_insert(&format!("fn load() {{ query({sql:?}).fetch_all(db) }}")));
+}
+
+#[test]
+fn a_new_unique_key_needs_no_tag_unless_a_missing_row_is_cached() {
+    let stale_with = |migration: &str, fetch: &str| {
+        let store = format!(
+            r#"fn load_by_slug(slug: &str) {{ query("select body from pages where slug = $1").bind(slug).{fetch}(db) }}
+            fn change_slug(slug: &str, new: &str) {{
+                query("update pages set slug = $2 where slug = $1").bind(slug).bind(new).execute(db);
+            }}"#
+        );
+        let migration =
+            format!("create table pages (id integer primary key, body text, slug text {migration}");
+        pairs(Project::with_store(&store, &migration).with_offers())
+    };
+    let stale = "offers::change_slug>by_slug";
+    let index = "); create unique index one_slug on pages (slug)";
+    let cases = [
+        ("unique)", ""),
+        (", unique (slug))", ""),
+        (index, ""),
+        (")", stale),
+        (", unique (slug, body))", stale),
+        (&format!("{index} where body is null"), stale),
+        (&format!("{index}; drop index one_slug"), stale),
+        ("unique); alter table pages drop constraint pages_slug_key", stale),
+    ];
+    assert_cases(&cases, |migration| stale_with(migration, "fetch_one"));
+    assert_eq!(stale_with("unique)", "fetch_optional"), stale);
 }

@@ -1,6 +1,6 @@
 //! What triggers and routines change. `tests/orms` compares these rules with real databases.
 
-use crate::project::{Project, assert_cases, assert_contains, failures, pairs};
+use crate::project::{Project, assert_cases, assert_contains, failures, listed, pairs};
 use crate::schema::{CASCADE, facts};
 
 const UPDATE: &str = "update a set x = 1";
@@ -203,7 +203,10 @@ fn a_trigger_that_is_not_understood_fails_if_a_write_fires_it() {
         let unfired = in_club(&migration, "insert into teams values (1)");
         let summary = unfired.with_club().report().unwrap();
         assert_eq!(summary, "compared the tables of 4 reads and 1 write; the audit compares ids");
-        assert_contains(&failures(unfired.with_club().allow_trigger("run", "why")), "is not needed");
+        assert_eq!(
+            listed(unfired.with_club().allow_trigger("run", "why"), "not needed"),
+            r#"`.allow_trigger("run", ..)`"#
+        );
     }
 }
 
@@ -229,4 +232,16 @@ fn the_triggers_of_a_change_feed_are_harmless() {
     let triggers = "../hydracache-db/tests/feeds/pg_change_feed/release_0_1_18/triggers.sql";
     let project = in_club("", "update users set note = 'a'");
     assert_eq!(failures(project.with_club().directory(triggers)), "");
+}
+
+#[test]
+fn a_trigger_that_copies_columns_gets_the_advice_to_name_them() {
+    let trigger = "create trigger copy after update EVENT on teams begin
+        delete from badges where name = old.name and user_id = old.id; end;";
+    let report_of =
+        |event: &str, write: &str| failures(in_club(&trigger.replace("EVENT", event), write).with_club());
+    let advice = "create it with `AFTER UPDATE OF id, name ON teams`";
+    assert_contains(&report_of("", "update teams set motto = 'a'"), advice);
+    assert_eq!(report_of("of id, name", "update teams set motto = 'a'"), "");
+    assert!(!report_of("", "update teams set name = 'a'").contains(advice));
 }

@@ -33,11 +33,10 @@ pub(super) fn read(scope: &Scope, known: &Known) -> Completion {
     Completion {
         execution: execution(scope, &returned, transaction.prepares_statement, known),
         transaction,
-        possible_tasks: Vec::new(),
-        has_worker_loop: false,
         has_local_error: scope.function.is_async()
             && known.local_errors.search(scope, &returned, is_local_error),
         takes_code: scope.variables.iter().any(|parameter| has_type(&parameter.types, is_code)),
+        ..Completion::default()
     }
 }
 

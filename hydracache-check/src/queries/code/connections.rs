@@ -1,10 +1,12 @@
 //! Finds the connections and transactions in a function's signature.
 
-use syn::Item;
+use syn::{Expr, Item};
 
 use super::fields::Fields;
 use super::scope::{Scope, Types, Variable, has_type};
 use crate::queries::completion::Connection;
+use crate::queries::drivers;
+use crate::source::ungrouped;
 
 /// What each of the program's types contains.
 #[derive(Default)]
@@ -47,6 +49,29 @@ pub(super) fn foreign_names<'t>(scope: &Scope, types: &'t Types) -> impl Iterato
         }
     }
     types.iter().filter_map(|path| path.last()).filter(move |name| !own.contains(name)).map(String::as_str)
+}
+
+impl Scope<'_> {
+    /// Whether the expression is a parameter or its field. A method may give anything, such as a transaction.
+    pub(super) fn is_from_parameter(&self, expr: &Expr) -> bool {
+        match ungrouped(expr) {
+            Expr::Reference(syn::ExprReference { expr: inner, mutability: None, .. })
+            | Expr::Unary(syn::ExprUnary { expr: inner, .. })
+            | Expr::Field(syn::ExprField { base: inner, .. }) => self.is_from_parameter(inner),
+            Expr::MethodCall(call) => call.method == "clone" && self.is_from_parameter(&call.receiver),
+            other => self.variable(other).is_some_and(|variable| variable.is_from_parameter),
+        }
+    }
+
+    pub(super) fn is_pool(&self, expr: &Expr) -> bool {
+        if !self.is_from_parameter(expr) {
+            return false;
+        }
+        let types = self.types_of(expr);
+        has_type(&types, drivers::is_pool)
+            && foreign_names(self, &types).any(drivers::is_pool)
+            && !has_type(&types, |name| connection_named(name) != Connection::None)
+    }
 }
 
 fn is_named_like_target(alias: &syn::ItemType) -> bool {

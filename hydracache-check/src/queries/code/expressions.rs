@@ -59,7 +59,7 @@ impl Scope<'_> {
         if let Some(&method) = self.methods_of(&types, &name_of(&call.method), call.args.len() + 1).first() {
             return self.returned_by(method);
         }
-        if let Callees::Ambiguous | Callees::Known(_) = self.methods_by_name(call, &types, |_| true) {
+        if let Callees::Ambiguous(_) | Callees::Known(_) = self.methods_by_name(call, &types, |_| true) {
             return Types::new();
         }
         // Another crate's method keeps the type, as `clone` and `lock` do, or names it, as `data::<Store>`

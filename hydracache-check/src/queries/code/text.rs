@@ -6,7 +6,7 @@ use syn::punctuated::Punctuated;
 use syn::{BinOp, Expr, Lit, Stmt, Token};
 
 use super::scope::Scope;
-use crate::source::{last_word, name_of, read_text, text_of_literal, ungrouped, words};
+use crate::source::{FunctionId, last_word, name_of, read_text, text_of_literal, ungrouped, words};
 use crate::tokens::HOLE;
 
 /// Constants can refer to each other in a cycle, in code that is not compiled.
@@ -31,8 +31,9 @@ impl Scope<'_> {
                 }
                 "include_str" => {
                     let path = self.text_of(arguments(&call.mac).first()?)?;
-                    // The path of a missing file stays, so that it is listed.
-                    is_sql_file(&path).then(|| self.sql_file(&path).unwrap_or(path))
+                    // The path of a missing file or of a script stays, because `strings.rs` has rules for those.
+                    is_sql_file(&path)
+                        .then(|| self.sql_file(&path).filter(|text| !creates_table(text)).unwrap_or(path))
                 }
                 _ => None,
             },
@@ -62,17 +63,21 @@ impl Scope<'_> {
         {
             return self.pick(&variable.variants).or(variable.text.as_ref()).cloned();
         }
+        let (id, scope, value) = self.constant_at(path)?;
+        let text = scope.text_of(value)?;
+        self.index.inlined.borrow_mut().insert(id);
+        Some(text)
+    }
+
+    /// The constant with this path, the scope of its value, and that value.
+    pub(super) fn constant_at(&self, path: &[String]) -> Option<(FunctionId, Scope<'_>, &Expr)> {
         let [id] = self.functions_at(path, None)[..] else { return None };
         let constant = self.index.function(id);
         let (None, [Stmt::Expr(value, _)]) = (&constant.signature, &constant.body.stmts[..]) else {
             return None;
         };
-        if self.depth == MAX_NESTED_CONSTANTS {
-            return None;
-        }
-        let text = Scope { depth: self.depth + 1, ..Scope::new(self.index, constant) }.text_of(value)?;
-        self.index.inlined.borrow_mut().insert(id);
-        Some(text)
+        let scope = Scope { depth: self.depth + 1, ..Scope::new(self.index, constant) };
+        (self.depth < MAX_NESTED_CONSTANTS).then_some((id, scope, value))
     }
 
     /// The result of `format!` with these arguments.
@@ -121,10 +126,12 @@ impl Scope<'_> {
         let mut directories = self.index.source.files[self.function.file].path.ancestors().skip(1);
         let text = directories.find_map(|directory| read_text(&directory.join(relative)).ok())?;
         // A migration runs before anything is cached.
-        let is_migration =
-            relative.contains("migrations/") || text.to_ascii_lowercase().contains("create table");
-        Some(if is_migration { String::new() } else { text })
+        Some(if relative.contains("migrations/") { String::new() } else { text })
     }
+}
+
+pub(super) fn creates_table(script: &str) -> bool {
+    script.to_ascii_lowercase().contains("create table")
 }
 
 pub(super) fn is_sql_file(text: &str) -> bool {

@@ -102,6 +102,17 @@ pub(crate) enum Origin {
     Elsewhere,
 }
 
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Verb {
+    Insert,
+    Update,
+    /// Also updates the assigned columns, except the primary key.
+    UpdateModel,
+    /// Updates the upserted columns, if there are any.
+    UpdateOnConflict,
+    Delete,
+}
+
 /// A way to join two tables.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Relation {

@@ -9,7 +9,9 @@ mod rules;
 mod transcription;
 
 use std::mem;
+use std::ops::Range;
 
+use proc_macro2::LineColumn;
 use syn::parse::{Parse, ParseStream, Parser};
 use syn::visit_mut::{self, VisitMut};
 use syn::{Block, Expr, ImplItem, Item, Stmt, TraitItem};
@@ -29,7 +31,8 @@ pub(super) fn expand(parsed: &mut Parsed) {
         return;
     }
     for (file, syntax) in parsed.syntax.iter_mut().enumerate() {
-        let mut expander = Expander { definitions: &definitions, file, depth: 0, budget: 0 };
+        let mut expander =
+            Expander { definitions: &definitions, file, depth: 0, budget: 0, expanded: &mut parsed.expanded };
         expander.splice(&mut syntax.items);
         cfg::remove_excluded(syntax);
     }
@@ -41,6 +44,7 @@ struct Expander<'a> {
     depth: usize,
     /// The tokens that the outermost call has left.
     budget: usize,
+    expanded: &'a mut Vec<(FileId, Range<LineColumn>)>,
 }
 
 impl Expander<'_> {
@@ -78,6 +82,10 @@ impl Expander<'_> {
         self.depth += 1;
         self.splice(&mut code);
         self.depth -= 1;
+        if self.depth == 0 {
+            self.expanded
+                .push((self.file, call.bang_token.span.start()..call.delimiter.span().close().end()));
+        }
         Some(code)
     }
 }

@@ -5,13 +5,13 @@ use hydracache_check::Queries;
 use crate::project::{Project, assert_contains, failures, pairs, program};
 
 const SQL: &str = include_str!("stores/sql.rs");
-const DIESEL: &str = include_str!("stores/diesel.rs");
-const SEA_ORM: &str = include_str!("stores/sea_orm.rs");
+pub(super) const DIESEL: &str = include_str!("stores/diesel.rs");
+pub(super) const SEA_ORM: &str = include_str!("stores/sea_orm.rs");
 
 /// The writes in the stores that make a value stale.
 const STALE: [&str; 5] = ["add_board", "add_topic", "rename_board", "move_topics", "delete_boards"];
 
-fn store(code: &str) -> Project {
+pub(super) fn store(code: &str) -> Project {
     Project::of(&[("store/lib.rs", code), ("schema.sql", include_str!("stores/schema.sql"))])
 }
 
@@ -19,7 +19,7 @@ fn forum(store: &Project) -> Queries {
     program("forum").directory(store.path())
 }
 
-fn only_new_writes(store: &Project) -> Queries {
+pub(super) fn only_new_writes(store: &Project) -> Queries {
     STALE.iter().fold(forum(store), |check, write| check.allow_write(write, "another test covers it"))
 }
 

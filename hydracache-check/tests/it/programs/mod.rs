@@ -14,8 +14,10 @@ mod early;
 mod forum;
 mod harbour;
 pub(crate) mod harbour_fixed;
+mod lamps;
 mod lookups;
 mod nested;
+mod offers;
 mod ovens;
 mod pens;
 mod shelf;
@@ -34,6 +36,7 @@ fn query<T: Default>(_sql: &str, _parameter: i64) -> T {
 mod driver {
     pub(super) struct Connection;
     pub(super) struct Transaction;
+    pub(super) trait Executor {}
 
     #[allow(clippy::unused_self, clippy::unnecessary_wraps, reason = "a driver has these signatures")]
     impl Connection {

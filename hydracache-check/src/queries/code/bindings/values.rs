@@ -154,14 +154,14 @@ impl Scope<'_> {
 
 /// Whether the name does not come from a macro's definition, whose tokens have the span of the call's `!`. A
 /// macro's own variable may have the name of an argument, without hiding it.
-pub(super) fn is_written_out(name: &Ident) -> bool {
+pub(in crate::queries::code) fn is_written_out(name: &Ident) -> bool {
     let span = name.span();
     // The width is cheaper to get than the text.
     span.end().column > span.start().column + 1 || span.source_text().as_deref() != Some("!")
 }
 
 /// `ids` for `ids.iter().copied()`.
-fn without_iterators(expr: &Expr) -> &Expr {
+pub(in crate::queries::code) fn without_iterators(expr: &Expr) -> &Expr {
     match expr {
         Expr::MethodCall(call)
             if matches!(&*name_of(&call.method), "cloned" | "copied" | "into_iter" | "iter") =>

@@ -257,9 +257,7 @@ impl<'a> Sharing<'a> {
 
 /// A `Client` and deadpool's `Object` are one connection, but not a transaction.
 fn is_pool(_: &Scope, types: &Types) -> bool {
-    has_type(types, |name| {
-        name.ends_with("Pool") || matches!(name, "Client" | "DatabaseConnection" | "DbConn" | "Object")
-    })
+    has_type(types, |name| drivers::is_pool(name) || matches!(name, "Client" | "Object"))
 }
 
 /// Whether it is SQL in a string, or a call such as `Statement::from_string(..)` of SeaORM.

@@ -10,6 +10,7 @@ pub(super) use self::tables::declare_tables;
 use super::catalog::{Catalog, Library};
 use super::findings::Part;
 use super::flow::{Call, Flow, Method, Orm};
+use super::value::Verb;
 use super::value::{Column, TableId, Value};
 use crate::queries::effects::ALL;
 use crate::source::{Function, FunctionKind, ItemPath, last_word};
@@ -69,6 +70,10 @@ impl Orm for Diesel {
 
     fn is_method_call(&self, call: &Call<'_>) -> bool {
         matches!(&call.owner, Some(Value::Foreign(name)) if name.ends_with("Dsl"))
+    }
+
+    fn written_table(&self, flow: &mut Flow<'_>, given: &Value, _: Verb) -> Option<TableId> {
+        if given.entity().is_some() { None } else { writes::table_of_target(flow, given) }
     }
 
     fn has_table(&self, catalog: &Catalog<'_>, value: &Value) -> bool {

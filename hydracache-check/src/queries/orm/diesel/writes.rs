@@ -3,7 +3,7 @@
 use super::{row_table, structs};
 use crate::queries::orm::findings::Verb;
 use crate::queries::orm::flow::{Call, Flow, Method};
-use crate::queries::orm::value::{Value, WriteId};
+use crate::queries::orm::value::{TableId, Value, WriteId};
 
 pub(super) fn call(flow: &mut Flow<'_>, call: &Call<'_>) -> Option<Value> {
     let (None, [target]) = (&call.owner, call.arguments) else { return None };
@@ -64,12 +64,16 @@ pub(super) fn method(flow: &mut Flow<'_>, method: &Method<'_>) -> Option<Value> 
 }
 
 fn write(flow: &mut Flow<'_>, target: &Value, verb: Verb) -> WriteId {
+    let table = table_of_target(flow, target);
+    flow.findings.write(table, verb)
+}
+
+pub(super) fn table_of_target(flow: &mut Flow<'_>, target: &Value) -> Option<TableId> {
     // The target's filter chooses rows to change, and reads none for the caller.
     if let Value::Query(id) = target {
         flow.findings.consume(*id);
     }
-    let table = flow.findings.table_of(target).or_else(|| row_table(flow.catalog, target));
-    flow.findings.write(table, verb)
+    flow.findings.table_of(target).or_else(|| row_table(flow.catalog, target))
 }
 
 fn changed_columns(flow: &mut Flow<'_>, changes: &Value) -> Option<Vec<String>> {

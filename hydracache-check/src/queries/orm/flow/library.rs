@@ -3,7 +3,7 @@
 use super::Flow;
 use super::call_site::{Call, Method};
 use crate::queries::orm::catalog::Catalog;
-use crate::queries::orm::value::Value;
+use crate::queries::orm::value::{TableId, Value, Verb};
 use crate::source::ItemPath;
 
 /// An answer of `None` means that the syntax is not this ORM's.
@@ -20,6 +20,9 @@ pub(crate) trait Orm {
 
     /// Whether the value's type stands for a table or its rows.
     fn has_table(&self, catalog: &Catalog<'_>, value: &Value) -> bool;
+
+    /// The table that a generic helper changes if it gets this value.
+    fn written_table(&self, flow: &mut Flow<'_>, given: &Value, verb: Verb) -> Option<TableId>;
 
     fn field(&self, _flow: &mut Flow<'_>, _owner: &Value, _name: &str) -> Option<Value> {
         None

@@ -7,6 +7,7 @@ mod calls;
 mod conditions;
 mod conversions;
 mod expressions;
+mod helpers;
 mod library;
 mod macros;
 mod methods;

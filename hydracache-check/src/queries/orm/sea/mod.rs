@@ -17,6 +17,7 @@ pub(super) use self::migrations::{declare_migrations, has_migrations};
 pub(super) use self::relations::declare_relations;
 use super::catalog::{Catalog, Library};
 use super::flow::{Call, Flow, Method, Orm};
+use super::value::{ActiveModel, Verb};
 use super::value::{Column, TableId, Value};
 use crate::queries::effects::ALL;
 use crate::source::{Function, ItemPath};
@@ -73,6 +74,20 @@ impl Orm for SeaOrm {
 
     fn has_table(&self, _catalog: &Catalog<'_>, value: &Value) -> bool {
         value.entity().is_some()
+    }
+
+    fn written_table(&self, flow: &mut Flow<'_>, given: &Value, verb: Verb) -> Option<TableId> {
+        let table = match given {
+            // Such a model may also write its related rows.
+            Value::Model { is_nested: true, .. } | Value::Active(ActiveModel { is_nested: true, .. }) => {
+                return None;
+            }
+            Value::Entity(table) => return Some(*table),
+            Value::Query(_) | Value::Write(_) => return flow.findings.table_of(given),
+            _ => given.entity()?,
+        };
+        hooks::run(flow, table, if verb == Verb::Delete { "delete" } else { "save" });
+        Some(table)
     }
 
     fn field(&self, flow: &mut Flow<'_>, owner: &Value, name: &str) -> Option<Value> {

@@ -1,0 +1,108 @@
+//! Dependencies that are only possible. The summary lists them, and the fix mode covers them.
+
+use crate::editing::Checkout;
+use crate::project::{Project, assert_contains, failures, listed, pairs};
+
+const OFFERS: &str = include_str!("programs/offers.rs");
+const HIDE: &str = r#"fn f() { query("update offers set hidden = 1").execute(db); }"#;
+const PART: &str = r#"fn load_part() { query("select hidden from offers"); }
+    use programs::offers::part;"#;
+
+#[track_caller]
+fn assert_possible(store: &str, migration: &str) {
+    let project = Project::with_store(store, migration);
+    assert_eq!(failures(project.with_offers()), "", "{store}");
+    assert_eq!(
+        listed(project.with_offers(), "may be stale"),
+        "offer (after f; the fix mode covers it)",
+        "{store}"
+    );
+}
+
+#[test]
+fn a_read_may_use_what_an_unclear_call_uses() {
+    let stores = r#"struct Offers; struct Drafts;
+        impl Offers { async fn total(&self) { query("select hidden from offers"); } }
+        impl Drafts { async fn total(&self) {} }"#;
+    for call in [
+        "stores.map(|store| store.total().await)",
+        "for store in iter::repeat_with(make) { store.total().await }",
+    ] {
+        assert_possible(
+            &format!(r#"{stores} {HIDE} fn load() {{ query("select 1 from clicks"); {call} }}"#),
+            "",
+        );
+    }
+}
+
+#[test]
+fn a_loose_piece_may_continue_a_statement() {
+    for store in [
+        r#"fn load() { let mut sql = if a { "select title from offers" } else { "select id from offers" };
+            sql.push_str(" where hidden = 0"); }"#,
+        r#"fn load() { visible("select title from offers") } fn visible(sql: &str) { [sql, " where hidden = 0"].concat() }"#,
+        r#"fn load() { text() + " order by hidden" } fn text() -> String { "select title from offers".to_owned() }"#,
+    ] {
+        assert_possible(&format!("{store} {HIDE}"), "");
+    }
+}
+
+#[test]
+fn a_hole_after_an_insert_may_update() {
+    assert_possible(
+        r#"fn load() { query("select title from offers where id = ?").bind(id).fetch_one(db) }
+        fn f() { query(format!("insert into offers (id, title) values (1, 'a') {tail}")).execute(db); }"#,
+        "",
+    );
+}
+
+#[test]
+fn a_policy_may_read_other_tables_and_columns() {
+    let load = r#"fn load() { query("select title from offers"); }"#;
+    let policy = "create table shares (offer_id integer); create table offers (id integer primary key);
+        create policy shared on offers for select
+            using (hidden = 0 and exists (select 1 from shares s where s.offer_id = offers.id)) with check (true);";
+    let unshare = r#"fn f() { query("delete from shares").execute(db); }"#;
+    assert_possible(&format!("{load} {unshare}"), policy);
+    assert_possible(&format!("{load} {HIDE}"), policy);
+    let dropped =
+        Project::with_store(&format!("{load} {unshare}"), &format!("{policy} drop policy shared on offers;"));
+    assert_eq!(listed(dropped.with_offers(), "may be stale"), "");
+}
+
+#[test]
+fn a_script_that_creates_a_table_may_change_others() {
+    let store = r#"fn load() { query("select title from offers"); } fn f() { raw_sql(include_str!("job.sql")).execute(db); }"#;
+    let possible_with = |script: &str| {
+        listed(
+            Project::of(&[("store/lib.rs", store), ("store/job.sql", script)]).with_offers(),
+            "may be stale",
+        )
+    };
+    assert_contains(&possible_with("create table copy (id integer); delete from offers;"), "offer (after f");
+    assert_eq!(possible_with("create table offers (id integer); insert into offers values (1);"), "");
+}
+
+#[test]
+fn a_part_in_a_group_of_tasks_is_not_followed() {
+    let stale_with = |code: &str| {
+        let project = Project::with_store(&format!("{PART} {HIDE} fn load() {{ {code} }}"), "");
+        let check = || project.with_offers().allow_read("part", "another test's");
+        [pairs(check()), listed(check(), "may be stale")].concat()
+    };
+    assert_eq!(stale_with("tasks.spawn(async move { part(1) });"), "f>offer");
+    assert_eq!(stale_with("thread::scope(|scope| scope.spawn(|| part(1)).join());"), "f>offer");
+    assert_contains(&stale_with("let work = || part(1); tokio::spawn(work).await"), "offer (after f");
+    assert_eq!(stale_with("tasks.spawn(hydracache::tracked(async move { part(1) }));"), "");
+    assert_eq!(stale_with("let text = part(1); tokio::spawn(async move { render(text) }).await"), "");
+}
+
+#[test]
+fn the_fix_mode_writes_the_tags_of_a_possible_dependency() {
+    let store = format!(
+        r#"fn load() {{ text() + " order by hidden" }} fn text() -> String {{ "select title from offers".into() }} {HIDE}"#
+    );
+    let copy = Checkout::of("offers", OFFERS, &[("store/lib.rs", &store)]);
+    assert_contains(&copy.fix().unwrap_err(), "store/lib.rs: changed the attributes of `f`");
+    assert_contains(&copy.linked_text(), r#"#[cached(ttl = "5m", tags = ["offers.rows"])]"#);
+}

@@ -1,0 +1,147 @@
+//! The doubts that never fail the test by themselves. The summary lists them, and the fix mode asks.
+
+use crate::editing::Checkout;
+use crate::placement::places;
+use crate::project::{Project, assert_cases, assert_contains, failures, listed, program};
+
+const OFFERS: &str = include_str!("programs/offers.rs");
+const CLOCK: &str = "may lag behind the clock";
+const DELETE: &str = r#"fn end() { query("delete from offers").execute(db); }"#;
+
+fn load(code: &str) -> String {
+    format!(r#"fn load() {{ query("select title from offers"); {code} }}"#)
+}
+
+#[test]
+fn a_read_of_the_clock_is_listed_and_passes() {
+    let cases = [
+        (r#"query("select 1 from offers where ends_at > now()")"#, "now()"),
+        (r#"query("select 1 from offers where ends_at > CURRENT_TIMESTAMP")"#, "current_timestamp"),
+        (r#"query("select 1 from offers where ends_at > datetime('now', '-1 day')")"#, "'now'"),
+        (r#"query("select 1 from offers order by random() limit 1")"#, "random()"),
+        (r#"query("select 1 from running")"#, "unixepoch()"),
+        (r#"query(format!("select 1 from offers where {x} and ends_at > now()"))"#, "now()"),
+        (r#"Expr::cust("current_date")"#, "current_date"),
+        ("query.bind(chrono::Utc::now())", "Utc::now"),
+        ("filter(ends_at.gt(diesel::dsl::now))", "dsl::now"),
+        ("self.clock.now()", "now()"),
+        ("fn seconds() { UNIX_EPOCH.elapsed() } seconds()", "elapsed()"),
+        ("rand::rng().random_range(0..9)", "rand::rng"),
+    ];
+    let view = "create view running as select * from offers where ends_at > unixepoch()";
+    for (code, clock) in cases {
+        let project = Project::with_store(&load(code), view);
+        assert_eq!(listed(project.with_offers(), CLOCK), format!("offer (`{clock}`)"), "{code}");
+        assert_eq!(failures(project.with_offers()), "");
+    }
+}
+
+#[test]
+fn other_uses_of_time_are_no_clock() {
+    let cases = [
+        "let started = Instant::now();",
+        "let now = 5; query.bind(now)",
+        r#"query("select unixepoch(ends_at), date(ends_at) from offers")"#,
+        r#"query("update clicks set count = unixepoch()")"#,
+    ];
+    assert_cases(&cases.map(|code| (code, "")), |code| {
+        listed(Project::with_store(&load(code), "").with_offers(), CLOCK)
+    });
+}
+
+#[test]
+fn the_fix_mode_asks_before_the_first_tag_of_such_a_read() {
+    let store = format!("{} {DELETE}", load("Utc::now()"));
+    let copy = Checkout::of("offers", OFFERS, &[("store/lib.rs", &store)]);
+    let report = copy.fix().unwrap_err();
+    assert_contains(&report, "`offer` uses `Utc::now`, so its result changes without a write");
+    assert_contains(&report, "\n  fix: cache the row with its end, and compare that with the clock");
+    assert_contains(&report, r#"add `.allow_clock("offer", "why")`"#);
+    assert!(!report.contains("offers.rows"), "{report}");
+    assert_eq!(copy.linked_text(), OFFERS);
+}
+
+#[test]
+fn a_ttl_closure_or_an_exception_answers() {
+    let project = Project::with_store(&format!("{} {DELETE}", load("Utc::now()")), "");
+    let allowed = || project.with_offers().allow_clock("offer", "may lag");
+    assert_eq!([listed(allowed(), CLOCK), listed(allowed(), "not needed")], ["", ""]);
+    assert_contains(&failures(allowed()), "`offer`\n  fix: add `#[hydracache::invalidates");
+
+    let with_end = load("Utc::now()").replace("load", "load_with_end");
+    let project = Project::with_store(&format!("{with_end} {DELETE}"), "");
+    assert_contains(
+        &failures(project.with_offers()),
+        "`until_its_end`\n  fix: add `#[hydracache::invalidates",
+    );
+}
+
+#[test]
+fn a_cached_caller_that_compares_with_the_clock_is_no_answer() {
+    let store = format!(
+        r#"fn load_part() {{ query("select ends_at from offers"); }} {DELETE}
+        fn load_whole() {{ programs::offers::part(1) > Utc::now() }}"#
+    );
+    assert_contains(&failures(Project::with_store(&store, "").with_offers()), "`whole` uses `Utc::now`");
+}
+
+#[test]
+fn a_write_that_waits_after_its_commit_is_a_question() {
+    let cases = [
+        ("async fn f() { WRITE.await; client.post(url).send().await; }", "f?"),
+        ("async fn f() { WRITE.await; job().await; } async fn job() { pack().await; }", "f?"),
+        ("async fn f() { WRITE.await; bucket.upload(file).await; }", "f?"),
+        ("fn f() { WRITE; thread::sleep(pause); }", "f?"),
+        ("fn f() { db.transaction(|db| WRITE); Command::new(name).output(); }", "f?"),
+        ("async fn f() { for id in ids { mail(id).await; WRITE.await; } }", "f?"),
+        ("async fn f() { WRITE.await; mail().await; let tx = db.begin().await; tx.commit().await; }", "f?"),
+        (
+            "async fn f() { let tx = db.begin().await; inner(&mut tx).await; tx.commit().await; mail().await; }
+            async fn inner(db: &mut PgConnection) { WRITE.await; }",
+            "f?",
+        ),
+        ("async fn f() { mail().await; WRITE.await; }", "f"),
+        ("async fn f() { let tx = db.begin().await; WRITE.await; mail().await; tx.commit().await; }", "f"),
+        ("async fn f() { WRITE.await;\n tokio::spawn(async { mail().await }); }", "f"),
+        (r#"async fn f() { WRITE.await; query("select 1").fetch_one(db).await; state.lock().await; }"#, "f"),
+        ("async fn f() { write().await; mail().await; } async fn write() { WRITE.await; }", "write"),
+    ];
+    assert_cases(&cases, places);
+}
+
+#[test]
+fn that_question_offers_a_new_function_and_the_attribute() {
+    let project =
+        Project::with_code(r#"async fn f() { query("delete from boats").execute(db).await; mail().await; }"#);
+    assert_contains(
+        &failures(program("boats").directory(project.path())),
+        "`f` waits for `mail` after its commit, so reads would stay stale until it returns\n  \
+         fix: move the write and its commit to a new function, and run the fix mode again\n  \
+         or, if reads may lag that long: add `#[hydracache::invalidates(tags = [\"boats.rows\"])]` to `f`",
+    );
+    assert_eq!(listed(program("lamps"), "invalidates late"), "flicker (after `sleep`)");
+    assert_eq!(failures(program("lamps")), "");
+}
+
+#[test]
+fn the_plain_caller_of_a_macros_write_gets_the_attribute() {
+    let made = "macro_rules! make { ($name:ident) => { fn $name() { WRITE; } } } make!(write);";
+    let cases = [("fn f() { write(); }", "f"), ("fn routes() { post(write); }", "write?")];
+    assert_cases(&cases, |code| places(&format!("{made} {code}")));
+}
+
+#[test]
+fn an_advisory_lock_is_listed() {
+    let cases = [
+        (r#"query("select pg_advisory_lock($1)")"#, "f"),
+        (r#"query("SELECT pg_try_advisory_xact_lock(7)")"#, "f"),
+        (r#"query("select get_lock('mail', 10)")"#, "f"),
+        (r#"sqlx::postgres::PgAdvisoryLock::new("mail")"#, "f"),
+        (r#"query("select pg_advisory_unlock($1)")"#, ""),
+    ];
+    let label =
+        "takes an advisory lock against other processes, and a read under it must not come from the cache";
+    assert_cases(&cases, |code| {
+        listed(Project::with_code(&format!("fn f() {{ {code} }}")).with_club(), label)
+    });
+}
