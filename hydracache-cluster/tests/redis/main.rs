@@ -40,6 +40,7 @@ mod secrets;
 mod server;
 mod short_jobs;
 mod slow_loads;
+mod slow_race;
 mod support;
 mod tls;
 mod topology;

@@ -71,6 +71,7 @@ fn every_bug_has_a_test() {
             }
             PlantedBug::EndlessLease
             | PlantedBug::CatchUpKeepsUnreported
+            | PlantedBug::LateWaiterIsNotChecked
             | PlantedBug::TierReadBeforeInvalidation
             | PlantedBug::NoMarkerCheck
             | PlantedBug::MarkersAfterLoad

@@ -21,6 +21,7 @@ pub(crate) const COVERED: &[PlantedBug] = &[
     PlantedBug::NoEpochCheck,
     PlantedBug::LikelyTagIsTrusted,
     PlantedBug::OverwriteIgnoresOthers,
+    PlantedBug::LateWaiterIsNotChecked,
 ];
 
 const KEY: u64 = 7;
@@ -174,6 +175,25 @@ fn likely_tags_without_a_comparison_of_their_markers() {
             all.settle(&all.there, 1).await;
             all.write(declared_tag(KEY)).await;
             write_during_a_load(all, late_tag(KEY)).await
+        })
+    });
+}
+
+#[test]
+fn late_waiters_without_an_answer_of_the_tier() {
+    must_go_red(PlantedBug::LateWaiterIsNotChecked, || {
+        run(async |all: Processes| {
+            let (gate, load) = all.source.gated();
+            let joining = async {
+                while all.source.loads() == 0 {
+                    tokio::task::yield_now().await;
+                }
+                let version = all.write(late_tag(KEY)).await;
+                all.clock.advance(Duration::from_secs(10));
+                let (read, ()) = futures_util::future::join(all.read(&all.here), async { gate.open() }).await;
+                u64::from(read < version)
+            };
+            tokio::join!(all.here.call(KEY, || load), joining).1
         })
     });
 }

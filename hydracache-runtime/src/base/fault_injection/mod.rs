@@ -114,4 +114,6 @@ crate::__planted_bugs! {
     MarkerSeenDuringLoad,
     /// The value of a write also survives the tags that another write invalidates at the same moment.
     ValueSurvivesOtherWrite,
+    /// A caller that has joined a load more than a lease after its start does not wait for the second tier.
+    LateWaiterIsNotChecked,
 }

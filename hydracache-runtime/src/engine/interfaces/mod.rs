@@ -4,6 +4,7 @@
 //! |---|---|
 //! | `remote.rs` | all that the core knows of other processes: a second tier, a bus and a cluster |
 //! | `copies.rs` | a cache whose entries are copies of the values of a second tier |
+//! | `waiter_check.rs` | what a load asks the second tier for callers that have joined it late |
 //! | `checker.rs` | all that the core knows of the audit |
 //! | `function.rs` | what the core asks of an annotated function |
 //! | `loader.rs` | a loader as the cache sees it |
@@ -15,3 +16,4 @@ pub(super) mod copies;
 pub(super) mod function;
 pub(crate) mod loader;
 pub(super) mod remote;
+pub(super) mod waiter_check;

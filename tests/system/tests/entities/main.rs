@@ -6,6 +6,7 @@ mod any_row;
 mod errors;
 mod inside;
 mod large;
+mod late_waiters;
 mod nested;
 mod not_found;
 mod on_tiers;

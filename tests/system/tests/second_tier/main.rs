@@ -8,6 +8,7 @@ mod ages;
 mod cancelled_writes;
 mod dependencies;
 mod entities;
+mod late_waiters;
 mod named_caches;
 mod outages;
 mod owners;
