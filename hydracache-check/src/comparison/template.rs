@@ -51,6 +51,17 @@ impl<'a> Template<'a> {
         self.is_plain() && names.0.iter().any(|name| self.path().next() == Some(name))
     }
 
+    /// The position of the parameter that the placeholder is, or is a field of.
+    pub(super) fn position_in(self, function: &Function) -> Option<usize> {
+        let first = self.path().next().filter(|_| self.is_plain())?;
+        function.signature.iter().flat_map(|own| &own.inputs).position(|input| match input {
+            syn::FnArg::Typed(typed) => {
+                matches!(&*typed.pat, syn::Pat::Ident(own) if name_of(&own.ident) == first)
+            }
+            syn::FnArg::Receiver(_) => first == "self",
+        })
+    }
+
     fn is_plain(self) -> bool {
         !self.placeholder.contains('(')
     }

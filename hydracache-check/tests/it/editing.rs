@@ -6,7 +6,7 @@ use std::time::SystemTime;
 use std::{env, fs};
 
 use hydracache::Runtime;
-use hydracache_check::queries;
+use hydracache_check::{Queries, queries};
 
 use crate::programs::harbour_fixed;
 use crate::project::{Project, assert_cases, assert_contains, failures, program};
@@ -57,11 +57,20 @@ impl Checkout {
         outcome(self.start("fix", 1))
     }
 
+    pub(crate) fn prune(&self) -> Result<String, String> {
+        outcome(self.start("prune", 1))
+    }
+
+    /// The report without a mode.
+    pub(crate) fn check(&self) -> Result<String, String> {
+        outcome(self.start("", 1))
+    }
+
     fn path(&self, file: &str) -> PathBuf {
         self.project.path().join(file)
     }
 
-    fn text(&self, file: &str) -> String {
+    pub(crate) fn text(&self, file: &str) -> String {
         fs::read_to_string(self.path(file)).expect("a file of the project")
     }
 
@@ -84,9 +93,24 @@ fn child() {
         assert_contains(&outcome(copy.start("", 1)).unwrap_err(), "`HYDRACACHE_CHECK=fix cargo test` writes");
         return assert_eq!(copy.linked_text(), HARBOUR);
     };
-    let run = || std::panic::catch_unwind(|| queries().directory(".").run()).is_ok();
+    let run = || std::panic::catch_unwind(|| with_exceptions(queries().directory(".")).run()).is_ok();
     let passed: Vec<_> = (0..checks.parse().unwrap()).map(|_: usize| run()).collect();
     assert!(!passed.contains(&false));
+}
+
+/// The copy may have a file with one exception, such as `column posts.views`.
+fn with_exceptions(check: Queries) -> Queries {
+    let file = PathBuf::from(env::var("CARGO_MANIFEST_DIR").expect("the copy")).join("exception.txt");
+    let text = fs::read_to_string(file).unwrap_or_default();
+    match text.split(' ').collect::<Vec<_>>()[..] {
+        ["column", name] => check.allow_column(name, "why"),
+        ["pair", write, read] => check.allow_pair(write, read, "why"),
+        ["path", path] => check.skip_path(path, "why"),
+        ["read", name] => check.allow_read(name, "why"),
+        ["table", name] => check.allow_table(name, "why"),
+        ["write", name] => check.allow_write(name, "why"),
+        _ => check,
+    }
 }
 
 #[test]
@@ -166,7 +190,10 @@ fn a_second_check_in_the_process_asks_for_another_run() {
 #[test]
 fn an_unknown_mode_fails() {
     let report = outcome(Checkout::with_boats("").start("fix-all", 1)).unwrap_err();
-    assert_contains(&report, "`HYDRACACHE_CHECK` is `fix-all`\n  fix: set it to `fix`, or remove it");
+    assert_contains(
+        &report,
+        "`HYDRACACHE_CHECK` is `fix-all`\n  fix: set it to `fix` or `prune`, or remove it",
+    );
 }
 
 #[test]

@@ -19,6 +19,7 @@ mod placement;
 mod possible;
 mod programs;
 mod project;
+mod pruning;
 mod questions;
 mod rules;
 mod schema;

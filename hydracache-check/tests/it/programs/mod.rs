@@ -15,6 +15,7 @@ mod forum;
 mod harbour;
 pub(crate) mod harbour_fixed;
 mod lamps;
+mod letters;
 mod lookups;
 mod nested;
 mod offers;

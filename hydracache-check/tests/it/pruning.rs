@@ -1,0 +1,211 @@
+//! The tags follow the source: `fix` adds the computed ones, and `prune` also removes the others.
+
+use crate::editing::Checkout;
+use crate::project::assert_contains;
+
+const LETTERS: &str = include_str!("programs/letters.rs");
+
+/// `in_tray` loses its query of the letters, so nothing needs `letters.tray`.
+const WITHOUT_LIST: (&str, &str) = ("select subject from letters where tray = ?", "select 1 from trays");
+const TRAYS: (&str, &str) = ("0.sql", "create table trays (id integer primary key)");
+
+fn edited(edits: &[(&str, &str)]) -> String {
+    edits.iter().fold(LETTERS.to_owned(), |text, (old, new)| {
+        assert_contains(&text, old);
+        text.replace(old, new)
+    })
+}
+
+fn copy(edits: &[(&str, &str)], others: &[(&str, &str)]) -> Checkout {
+    Checkout::of("letters", &edited(edits), others)
+}
+
+fn attributes(copy: &Checkout) -> Vec<String> {
+    copy.linked_text()
+        .lines()
+        .filter(|line| line.starts_with("#[") && line.ends_with(']'))
+        .map(str::to_owned)
+        .collect()
+}
+
+#[test]
+fn the_computed_tags_need_no_change() {
+    let copy = copy(&[], &[]);
+    assert_eq!(
+        copy.prune().unwrap().trim(),
+        "compared the tables of 2 reads and 3 writes; the audit compares ids"
+    );
+    assert_eq!(copy.linked_text(), LETTERS);
+}
+
+#[test]
+fn a_surplus_tag_is_listed_and_only_prune_removes_it() {
+    let copy = copy(&[WITHOUT_LIST], &[TRAYS]);
+    let listed = "prune cargo test` removes: burn (`letters.tray`), in_tray (`letters.tray`), retitle (`letters.tray`)";
+    assert_contains(&copy.check().unwrap(), listed);
+    assert_contains(&copy.fix().unwrap(), listed);
+    assert_eq!(copy.linked_text(), edited(&[WITHOUT_LIST]));
+
+    let report = copy.prune().unwrap_err();
+    assert_contains(&report, "\n  removed `letters.tray` from `retitle`\n");
+    assert_contains(&report, "another program may rely on a removed tag");
+    let pruned = [
+        WITHOUT_LIST,
+        (r#"#[cached(tags = ["letters.tray"])]"#, "#[cached]"),
+        (r#""letters.id:{id}", "letters.tray""#, r#""letters.id:{id}""#),
+        (r#""letters.id:{id}", "post_office", "letters.tray""#, r#""post_office", "letters.id:{id}""#),
+    ];
+    assert_eq!(copy.linked_text(), edited(&pruned));
+}
+
+#[test]
+fn fix_adds_a_finer_tag_beside_a_coarse_one_and_prune_replaces_it() {
+    let with_tray =
+        [("where id = ?\").bind(id).bind(tray)", "where id = ? and tray = ?\").bind(id).bind(tray)")];
+    let fixed = copy(&with_tray, &[]);
+    fixed.fix().unwrap_err();
+    assert_eq!(attributes(&fixed)[1], r#"#[cached(tags = ["letters.tray", "letters.tray:{tray}"])]"#);
+    assert_eq!(
+        attributes(&fixed)[2],
+        r#"#[invalidates(tags = ["letters.id:{id}", "letters.tray", "letters.tray:{tray}"])]"#
+    );
+
+    let pruned = copy(&with_tray, &[]);
+    pruned.prune().unwrap_err();
+    assert_eq!(attributes(&pruned)[1], r#"#[cached(tags = ["letters.tray:{tray}"])]"#);
+    assert_eq!(
+        attributes(&pruned)[2],
+        r#"#[invalidates(tags = ["letters.id:{id}", "letters.tray:{tray}"])]"#
+    );
+}
+
+#[test]
+fn a_file_keeps_its_line_ends_when_it_shrinks() {
+    let from_windows = |text: String| format!("\u{feff}{}", text.replace('\n', "\r\n"));
+    let others = [("exception.txt", "column letters.opened")];
+    let copy = Checkout::of("letters", &from_windows(edited(&[])), &others);
+    copy.prune().unwrap_err();
+    let counter = "#[invalidates(tags = [\"letters.id:{id}\"])]\nfn open";
+    assert_eq!(copy.linked_text(), from_windows(edited(&[(counter, "fn open")])));
+}
+
+#[test]
+fn prune_keeps_what_something_unseen_may_need() {
+    let comment = (r#""letters.tray"])]"#, r#""letters.tray" /* for the export */])]"#);
+    let no_query = ("query(\"select 1 from trays\")", "outside()");
+    let cases: [(&[_], _); 9] = [
+        (&[comment], ("", "")),
+        (&[no_query], ("", "")),
+        (&[], ("exception.txt", "read in_tray")),
+        (&[], ("exception.txt", "table letters")),
+        (&[], ("exception.txt", "write retitle")),
+        (&[], ("exception.txt", "pair retitle letter")),
+        (&[], ("app/lib.rs", r#"fn on_notice() { cache.invalidate_tag("letters.tray"); }"#)),
+        (&[], ("app/lib.rs", r#"fn on_notice() { cache.invalidate_tag(format!("{table}.tray")); }"#)),
+        (&[], ("app/lib.rs", r#"#[cfg(test)] #[cached(tags = ["letters.tray"])] fn other() {}"#)),
+    ];
+    for (edits, other) in cases {
+        let others = if other.0.is_empty() { vec![TRAYS] } else { vec![TRAYS, other] };
+        let copy = copy(&[&[WITHOUT_LIST], edits].concat(), &others);
+        let _ = copy.prune();
+        assert_contains(&attributes(&copy)[1], "letters.tray");
+        assert_contains(&attributes(&copy)[2], "letters.tray");
+    }
+}
+
+#[test]
+fn an_old_name_counts_as_the_new_one() {
+    let renames = [
+        (
+            "alter table letters rename to mails",
+            [(" from letters", " from mails"), ("update letters", "update mails")],
+        ),
+        (
+            "alter table letters rename column id to number",
+            [("where id", "where number"), ("letters (id", "letters (id")],
+        ),
+    ];
+    let schema = ("const SCHEMA: &str =", "#[cfg(test)] const SCHEMA: &str =");
+    let table = "create table letters (id integer primary key, tray integer, subject text, opened integer);";
+    for ((migration, edits), new) in renames.into_iter().zip(["mails.id:{id}", "letters.number:{id}"]) {
+        let edits = [&edits[..], &[schema]].concat();
+        let migration = format!("{table} {migration}");
+        let renamed = copy(&edits, &[("1.sql", &migration)]);
+        assert_contains(&renamed.check().unwrap(), "retitle (`letters.id:{id}`");
+        renamed.fix().unwrap_err();
+        assert_eq!(
+            attributes(&renamed)[0],
+            format!(r#"#[cached(ttl = "5m", tags = ["letters.id:{{id}}", "{new}"])]"#)
+        );
+
+        let with_wrong_id = copy(
+            &[&edits[..], &[(".bind(id).bind(tray)", ".bind(tray)")]].concat(),
+            &[("1.sql", &migration)],
+        );
+        assert_contains(&with_wrong_id.check().unwrap_err(), "does not invalidate `letter`");
+    }
+}
+
+#[test]
+fn a_variant_for_another_cfg_is_checked_from_its_source() {
+    let variant = |tags: &str| {
+        format!(
+            r#"{LETTERS}#[cfg(feature = "other")]
+            #[invalidates(tags = [{tags}])]
+            fn retitle(id: i64, tray: i64) {{ query("delete from letters where id = ?").bind(id).execute(db); }}"#
+        )
+    };
+    let complete = variant(r#""letters.id:{id}", "letters.tray""#);
+    assert!(!Checkout::of("letters", &complete, &[]).check().unwrap().contains("trusted"));
+    let copy = Checkout::of("letters", &variant(r#""letters.id:{id}""#), &[]);
+    assert_contains(&copy.check().unwrap_err(), "does not invalidate `in_tray`");
+    copy.fix().unwrap_err();
+    assert_eq!(copy.linked_text(), complete);
+}
+
+#[test]
+fn an_answer_holds_for_a_new_read_but_not_for_a_new_statement() {
+    let new_read = copy(
+        &[("select subject from letters where tray", "select opened, subject from letters where tray")],
+        &[],
+    );
+    new_read.prune().unwrap_err();
+    assert_eq!(attributes(&new_read)[3], r#"#[invalidates(tags = ["letters.id:{id}", "letters.tray"])]"#);
+
+    let later =
+        ".bind(id).execute();\n keep(async { query(\"update letters set tray = 1\").execute(db) });\n}";
+    let with_task = copy(&[(".bind(id).execute();\n}\n\n", &format!("{later}\n"))], &[]);
+    let before = with_task.linked_text();
+    assert_contains(&with_task.fix().unwrap_err(), "that may not end with `open`");
+    assert_eq!(with_task.linked_text(), before);
+}
+
+#[test]
+fn a_write_that_has_moved_into_a_task_fails() {
+    let write = r#"query("delete from letters where id = ?").bind(id).bind(tray).execute();"#;
+    let group = ("fn burn(id: i64, tray: i64)", "fn burn(id: i64, tray: i64, tasks: &mut JoinSet<()>)");
+    let spawned = format!("tasks.spawn(async move {{ {write} }});");
+    assert_contains(&copy(&[group, (write, &spawned)], &[]).check().unwrap_err(), "the write runs in a task");
+
+    let joined = format!("{spawned} tasks.join_next().await;");
+    copy(&[group, (write, &joined)], &[]).check().unwrap();
+}
+
+#[test]
+fn an_attribute_that_has_lost_its_write_covers_only_its_own_id() {
+    let lost =
+        (r#"query("update letters set opened = opened + 1 where id = ?").bind(id).execute();"#, "log(id);");
+    let check = |passed: &str| {
+        let merge = format!(
+            r#"fn merge(copy: i64, original: i64) {{
+                query("update letters set opened = 0 where id = ?").bind(copy).execute(); open({passed});
+            }}"#
+        );
+        Checkout::of("letters", &format!("{}{merge}", edited(&[lost])), &[]).check()
+    };
+    assert_contains(
+        &check("original").unwrap_err(),
+        "`merge` updates `letters.opened`, but does not invalidate `letter`",
+    );
+    check("copy").unwrap();
+}
