@@ -131,13 +131,12 @@ fn race(rounds: u64) -> Option<Outcome> {
     let readers = [(); 2].map(|()| Function::new(process().clock(clock.clone()).near_lease(LEASE).build()));
     let mut race = Race { clock, readers, writer: process().build(), random: Random::new(1) };
     let mut outcome = Outcome::default();
-    run(async {
-        // The first jump waits for the connections.
-        race.jump().await;
-        for number in 0..rounds {
-            race.round(number, &mut outcome).await;
-        }
-    });
+    // The first jump waits for the connections.
+    run(race.jump());
+    for number in 0..rounds {
+        // Each round has its own limit on time, so that any number of them can pass.
+        run(race.round(number, &mut outcome));
+    }
     Some(Outcome { joins: race.joins(), ..outcome })
 }
 

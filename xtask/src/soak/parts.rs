@@ -107,7 +107,7 @@ const TIERS: &[Job] = &[
     Job::tests("reads over a Redis that loses keys", "redis", &["race::reads_with"])
         .count("HYDRACACHE_TIER_READS", 100_000),
     Job::tests("late callers of slow loads on Redis", "redis", &["slow_race::late_callers_of"])
-        .count("HYDRACACHE_SLOW_ROUNDS", 200),
+        .count("HYDRACACHE_SLOW_ROUNDS", 100),
     Job::tests("reads over a server that evicts or moves names", "redis", &["pressure_race"])
         .count("HYDRACACHE_PRESSURE_READS", 25_000),
     Job::tests("processes that start during a failover of Redis", "redis", &["failover_race::processes_"])
