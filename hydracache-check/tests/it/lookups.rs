@@ -29,6 +29,9 @@ fn a_lookup_that_cannot_cache_a_missing_row_needs_no_insert() {
         "fn load() { find().await?.context(\"missing\") }\n fn find() { QUERY.fetch_optional(db).await }",
         "fn load() { one(\"select title from offers where id = ?\") }\n fn one(sql: &str) { query(sql).fetch_one(db) }",
         "fn load() { let prepared = QUERY;\n let end = prepared.fetch_one(db)?;\n query(\"select 1 from clicks\").fetch_all(db) }",
+        "fn load() { QUERY.fetch_optional(db).await?.flatten().map(parse).transpose()?.ok_or(Missing) }",
+        "fn load() { QUERY.fetch_optional(db).await.and_then(|row| row.ok_or(Missing)) }",
+        "fn load_optional() { let Some(row) = QUERY.fetch_one(db).ok() else { return None }; Some(row) }",
         "fn load_optional() { QUERY.fetch_optional(db).await.unwrap() }",
     ];
     assert_cases(&cases.map(|code| (code, "")), stale_after_insert);
@@ -37,7 +40,6 @@ fn a_lookup_that_cannot_cache_a_missing_row_needs_no_insert() {
 #[test]
 fn any_other_use_of_a_missing_row_may_be_cached() {
     let cases = [
-        "fn load() { QUERY.fetch_optional(db).await?.or_else(built_in).ok_or(Missing) }",
         "fn load() { Ok(QUERY.fetch_one(db).await.unwrap_or(0)) }",
         "fn load() { let row = QUERY.fetch_optional(db).await?; if strict { row.ok_or(Missing)?; } Ok(row) }",
         "fn load() { match QUERY.fetch_one(db).await { Err(RowNotFound) => Ok(0), other => other } }",
@@ -87,6 +89,7 @@ fn a_new_unique_key_needs_no_tag_unless_a_missing_row_is_cached() {
         (index, ""),
         (")", stale),
         (", unique (slug, body))", stale),
+        ("); create unique index lower_slug on pages (lower(slug))", stale),
         (&format!("{index} where body is null"), stale),
         (&format!("{index}; drop index one_slug"), stale),
         ("unique); alter table pages drop constraint pages_slug_key", stale),

@@ -106,3 +106,31 @@ fn the_fix_mode_writes_the_tags_of_a_possible_dependency() {
     assert_contains(&copy.fix().unwrap_err(), "store/lib.rs: changed the attributes of `f`");
     assert_contains(&copy.linked_text(), r#"#[cached(ttl = "5m", tags = ["offers.rows"])]"#);
 }
+
+#[test]
+fn a_lookup_that_ends_with_a_check_may_have_a_fallback() {
+    let insert = r#"fn f() { query("insert into offers values (1)").execute(db); }"#;
+    let lookup = r#"query("select title from offers where id = ?").bind(id)"#;
+    for rest in ["fetch_optional(db)?.or_else(built_in)", "fetch_all(db)?.into_iter().next()"] {
+        assert_possible(&format!("{insert}\n fn load() {{ {lookup}.{rest}.ok_or(Missing) }}"), "");
+    }
+}
+
+#[test]
+fn a_join_through_an_alias_may_find_a_new_parent() {
+    let store = r#"fn f() { query("insert into offers values (1)").execute(db); }
+        fn click() { query("delete from clicks").execute(db); }
+        fn load() { query("with c as (select offer_id as own from clicks) select title from c join offers o on o.id = c.own") }"#;
+    let project = Project::with_store(store, "");
+    assert_eq!(pairs(project.with_offers()), "click>offer");
+    assert_contains(&listed(project.with_offers(), "may be stale"), "offer (after f");
+}
+
+#[test]
+fn a_method_of_a_known_foreign_type_is_not_its_namesake() {
+    let store = format!(
+        r#"{HIDE} struct Mailer; impl Mailer {{ async fn send(&self) {{ query("select hidden from offers"); }} }}
+        fn load() {{ get(http) }} async fn get(http: &reqwest::Client) {{ query("select 1 from clicks"); http.get(url).send().await }}"#
+    );
+    assert_eq!(listed(Project::with_store(&store, "").with_offers(), "may be stale"), "");
+}

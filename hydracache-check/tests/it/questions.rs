@@ -100,6 +100,11 @@ fn a_write_that_waits_after_its_commit_is_a_question() {
             async fn inner(db: &mut PgConnection) { WRITE.await; }",
             "f?",
         ),
+        ("async fn f() { WRITE.await; reqwest::get(url).await; }", "f?"),
+        ("async fn f() { db.call(|db| WRITE).await; }", "f"),
+        ("async fn f() { (|| async { WRITE.await }).retry(policy).in_current_span().await; }", "f"),
+        ("async fn f() { limited(WRITE).await; } async fn limited(work: impl Future) { pause().await; work.await }", "f"),
+        ("async fn f() { if ok { WRITE.await; return; } sleep(pause).await; }", "f"),
         ("async fn f() { mail().await; WRITE.await; }", "f"),
         ("async fn f() { let tx = db.begin().await; WRITE.await; mail().await; tx.commit().await; }", "f"),
         ("async fn f() { WRITE.await;\n tokio::spawn(async { mail().await }); }", "f"),
@@ -144,4 +149,21 @@ fn an_advisory_lock_is_listed() {
     assert_cases(&cases, |code| {
         listed(Project::with_code(&format!("fn f() {{ {code} }}")).with_club(), label)
     });
+}
+
+#[test]
+fn a_caller_with_its_own_ttl_outlives_a_ttl_closure() {
+    let store = format!(
+        r#"fn load_with_end() {{ query("select 1 from offers where ends_at > now()"); }} {DELETE}
+        fn load() {{ programs::offers::until_its_end(1) }} fn load_whole() {{ programs::offers::until_its_end(1) }}"#
+    );
+    let project = Project::with_store(&store, "");
+    assert_contains(&failures(project.with_offers()), "fix: add `inherit_ttl` to `offer`");
+    assert_eq!(listed(project.with_offers(), CLOCK), "offer (`now()`)");
+}
+
+#[test]
+fn a_write_in_a_macro_that_is_only_partly_expanded_is_reported() {
+    let code = "macro_rules! make { ($name:ident) => { paste! { fn [<clear_ $name>]() { WRITE; } } } } impl Store { make!(all); }";
+    assert_eq!(places(code), "make?");
 }

@@ -166,7 +166,11 @@ fn a_computed_tag_is_trusted_only_for_a_read_that_it_can_reach() {
 
 #[test]
 fn a_read_that_writes_covers_only_its_own_entry() {
-    let cases = [("select id from offers where title = ?", ""), ("select count(*) from offers", "stale")];
+    let cases = [
+        ("select id from offers where title = ?", ""),
+        ("select count(*) from offers", "stale"),
+        ("select 1 from offers where title = ?; select max(id) from offers", ""),
+    ];
     assert_cases(&cases, |sql| {
         let store = format!(
             r#"fn add_and_read() {{ query("insert into offers (title) values (?)"); query({sql:?}); }}"#

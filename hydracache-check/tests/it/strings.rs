@@ -13,6 +13,7 @@ fn a_loop_over_a_written_list_is_a_choice_of_strings() {
         r#"fn f() { for &table in &["a", "b"] { DELETE; } }"#,
         r#"fn f() { let all = vec!["a", "b"]; for table in all.iter() { DELETE; } }"#,
         r#"const B: &str = "b"; const ALL: &[&str] = &["a", B]; fn f() { for table in ALL { DELETE; } }"#,
+        r#"fn f() { for (at, table) in ["a", "b"].iter().rev().enumerate() { DELETE; } }"#,
         r#"fn f() { for (table, days) in [("a", 1), ("b", 2)] { DELETE; } }"#,
         r#"static ALL: [&str; 2] = ["a", "b"]; fn f() { ALL.iter().try_for_each(|table| DELETE) }"#,
     ];

@@ -17,6 +17,9 @@ impl Scope<'_> {
             Expr::Macro(call) if last_word(&call.mac.path) == "vec" => {
                 Some(arguments(&call.mac).iter().map(|element| self.texts_of(element)).collect())
             }
+            Expr::MethodCall(call) if call.method == "enumerate" => Some(
+                self.list_of(&call.receiver)?.into_iter().map(|parts| [vec![None], parts].concat()).collect(),
+            ),
             name @ Expr::Path(path) => match self.variable(name) {
                 Some(variable) => variable.list.clone(),
                 None => {

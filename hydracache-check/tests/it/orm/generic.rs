@@ -56,3 +56,15 @@ fn a_caller_with_an_unknown_table_is_a_doubt_under_its_own_name() {
         assert_contains(&listed(allowing_helper(&project), "not understood"), "f (it gives `discard");
     }
 }
+
+#[test]
+fn under_an_exception_for_the_helper_an_insert_is_only_listed() {
+    let project = with_helpers(
+        "async fn seed<A: ActiveModelTrait>(db: &Db, row: A) { row.insert(db).await }
+        async fn f(db: &Db, row: topic::ActiveModel) { seed(db, row).await }",
+    );
+    assert_eq!(pairs(only_new_writes(&project)), "f>listing");
+    let allowed = || only_new_writes(&project).allow_write("seed", "runs before the first read");
+    assert_eq!([failures(allowed()), listed(allowed(), "not needed")], ["", ""]);
+    assert_eq!(listed(allowed(), "may be stale"), "listing (after f)");
+}

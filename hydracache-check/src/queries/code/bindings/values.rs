@@ -164,7 +164,7 @@ pub(in crate::queries::code) fn is_written_out(name: &Ident) -> bool {
 pub(in crate::queries::code) fn without_iterators(expr: &Expr) -> &Expr {
     match expr {
         Expr::MethodCall(call)
-            if matches!(&*name_of(&call.method), "cloned" | "copied" | "into_iter" | "iter") =>
+            if matches!(&*name_of(&call.method), "cloned" | "copied" | "into_iter" | "iter" | "rev") =>
         {
             without_iterators(&call.receiver)
         }

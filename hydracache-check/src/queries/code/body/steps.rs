@@ -3,6 +3,7 @@
 use proc_macro2::Ident;
 
 use super::Body;
+use crate::queries::code::tasks::Tracking;
 use crate::queries::completion::Step;
 use crate::queries::drivers;
 use crate::source::line_of;
@@ -10,13 +11,18 @@ use crate::source::line_of;
 impl Body<'_> {
     /// For a call of another crate's function or method.
     pub(super) fn add_foreign_step(&mut self, name: &str, at: &Ident, call: ForeignCall) {
+        let is_query =
+            drivers::waits_for_database(name) && (call.is_awaited || !drivers::makes_statement(name));
+        if is_query && (!call.is_awaited || self.tracking != Tracking::Direct) {
+            self.pending_queries += 1;
+        }
         let step = if name == "commit" || (call.has_closure && drivers::begins_transaction(name)) {
             Step::Commit
         } else if drivers::opens_transaction(name) {
             Step::Begin
-        } else if drivers::waits_for_database(name) && (call.is_awaited || !drivers::makes_statement(name)) {
+        } else if is_query || call.wraps_query {
             Step::Query { line: line_of(at.span()) }
-        } else if blocks(name, call.arguments) || (call.is_awaited && !is_brief(name)) {
+        } else if blocks(name, call.arguments) || (call.is_awaited && !is_brief(name, call)) {
             Step::Wait(name.to_owned())
         } else {
             return;
@@ -37,6 +43,8 @@ pub(super) struct ForeignCall {
     pub(super) arguments: usize,
     pub(super) has_closure: bool,
     pub(super) is_awaited: bool,
+    /// Its receiver or an argument has a query, as in `db.call(|db| db.execute(..))`.
+    pub(super) wraps_query: bool,
 }
 
 /// Whether it waits for a timer, a channel, a thread, a process or an HTTP request, even without `.await`.
@@ -52,7 +60,14 @@ fn blocks(name: &str, arguments: usize) -> bool {
 }
 
 /// Locks, the cache's own methods, and the combinators that only wait for the calls inside them.
-fn is_brief(name: &str) -> bool {
+fn is_brief(name: &str, call: ForeignCall) -> bool {
+    match name {
+        // That of a pool takes no URL.
+        "get" => return call.arguments == 0,
+        // The closure may call a helper with queries.
+        "block" | "spawn_blocking" => return call.has_closure,
+        _ => {}
+    }
     drivers::manages_connection(name)
         || name.starts_with("invalidate")
         || matches!(name, "lock" | "read" | "write" | "yield_now" | "put" | "remove" | "flush" | "drain")
@@ -60,9 +75,6 @@ fn is_brief(name: &str) -> bool {
             name,
             "boxed" | "instrument" | "pin" | "timeout" | "tracked" | "untracked" | "map_err" | "map_ok"
         )
-        || matches!(
-            name,
-            "join" | "join_all" | "try_join" | "try_join_all" | "block" | "spawn_blocking" | "run"
-        )
+        || matches!(name, "join" | "join_all" | "try_join" | "try_join_all" | "run")
         || matches!(name, "collect" | "next" | "try_collect" | "try_next" | "scope" | "and_then" | "map")
 }

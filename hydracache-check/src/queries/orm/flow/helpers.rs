@@ -15,10 +15,14 @@ impl Flow<'_> {
         }
         self.callees.generic.insert(callee.id);
         for (&verb, inner) in writes {
-            for table in self.tables_for(callee, verb, types, arguments) {
+            let tables = self.tables_for(callee, verb, types, arguments);
+            let is_certain = verb == Verb::Delete && matches!(tables[..], [Some(_)]);
+            for table in tables {
                 let id = self.findings.write(table, verb);
                 self.findings.set(id, None);
-                self.findings.writes[id].helpers = [&[callee.id], &inner[..]].concat();
+                if !is_certain {
+                    self.findings.writes[id].helpers = [&[callee.id], &inner[..]].concat();
+                }
             }
         }
     }
