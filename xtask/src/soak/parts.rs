@@ -146,6 +146,7 @@ const DRIVERS: &[Job] = &[
 const CHECK: &[Job] = &[
     Job::xtask("planted mistakes, and the fixes that the check prints", &["mistakes"]),
     Job::xtask("the services with the tags that the fix mode writes", &["fix-mode"]),
+    Job::xtask("those tags after ordinary edits", &["edits"]),
 ];
 
 const UPGRADE: &[Job] = &[
