@@ -177,7 +177,7 @@ mod tests {
                 println!("{}", case.label);
                 let after = case.apply(&before).unwrap();
                 assert!(!seen.contains(&after), "the edit changes nothing, or repeats another");
-                // This also parses each file.
+                // This also parses the changed files.
                 assert_ne!(tags::difference(&before, &after).unwrap(), [""; 0]);
                 seen.push(after);
             }

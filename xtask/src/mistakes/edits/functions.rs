@@ -7,7 +7,6 @@ use syn::spanned::Spanned;
 use syn::{Attribute, ImplItem, Item};
 
 use crate::mistakes::service::Files;
-use crate::mistakes::sources::is_rust;
 
 /// Line numbers, from 1.
 type Lines = RangeInclusive<usize>;
@@ -40,7 +39,7 @@ pub(super) fn delete(files: &mut Files, name: &str) -> anyhow::Result<()> {
 
 /// The function, and the text of its file.
 fn find<'a>(files: &'a mut Files, name: &str) -> anyhow::Result<(&'a mut String, Function)> {
-    for (_, text) in files.iter_mut().filter(|(path, _)| is_rust(path)) {
+    for text in files.values_mut().filter(|text| text.contains(&format!("fn {name}("))) {
         let items = syn::parse_file(text)?.items;
         if let Some(function) = items.iter().find_map(|item| function_in(item, name)) {
             return Ok((text, function));

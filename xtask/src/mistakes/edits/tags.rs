@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::mem;
+use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
 use proc_macro2::{TokenStream, TokenTree};
@@ -15,8 +16,9 @@ use crate::mistakes::sources::is_rust;
 /// Sorted lines: `+ function: tag` for what only `new` has, `- function: tag` for what only `old` has, and
 /// `~ file` if anything else differs in that file.
 pub(super) fn difference(old: &Files, new: &Files) -> anyhow::Result<Vec<String>> {
-    let old = Source::of(old)?;
-    let new = Source::of(new)?;
+    let changed = |path: &Path| old.get(path) != new.get(path);
+    let old = Source::of(old.iter().filter(|(path, _)| changed(path)))?;
+    let new = Source::of(new.iter().filter(|(path, _)| changed(path)))?;
     let mut lines = BTreeSet::new();
     lines.extend(new.tags.difference(&old.tags).map(|tag| format!("+ {tag}")));
     lines.extend(old.tags.difference(&new.tags).map(|tag| format!("- {tag}")));
@@ -44,7 +46,7 @@ struct Source {
 }
 
 impl Source {
-    fn of(files: &Files) -> anyhow::Result<Self> {
+    fn of<'a>(files: impl Iterator<Item = (&'a PathBuf, &'a String)>) -> anyhow::Result<Self> {
         let mut source = Self::default();
         for (path, text) in files {
             let rest = if is_rust(path) {
