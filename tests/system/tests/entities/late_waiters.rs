@@ -136,6 +136,20 @@ async fn absent(id: u64) -> Option<Plain> {
     find(id).await
 }
 
+async fn songs_if_written(id: u64) -> Vec<Song> {
+    find(id).await.into_iter().map(|Plain { id, version }| Song { id, version }).collect()
+}
+
+#[cached]
+async fn empty_list(id: u64) -> Vec<Song> {
+    songs_if_written(id).await
+}
+
+#[cached(tags = ["song:*"])]
+async fn declared_empty_list(id: u64) -> Vec<Song> {
+    songs_if_written(id).await
+}
+
 #[cached(errors = "1h", tags = |row: &Plain| [Tag::entity("song", row.id)])]
 async fn cached_error(id: u64) -> Result<Plain, Failed> {
     find(id).await.ok_or(Failed)
@@ -177,13 +191,15 @@ enum Kind {
     Blocking,
     Query,
     Absence,
+    EmptyList,
+    DeclaredEmptyList,
     CachedError,
     Outage,
     OutageOfEntity,
     NestedOutage,
 }
 
-const WITH_KNOWN_TAGS: [Kind; 11] = [
+const WITH_KNOWN_TAGS: [Kind; 12] = [
     Kind::List,
     Kind::Closure,
     Kind::Nested,
@@ -195,6 +211,7 @@ const WITH_KNOWN_TAGS: [Kind; 11] = [
     Kind::MemoryOnly,
     Kind::Blocking,
     Kind::Query,
+    Kind::DeclaredEmptyList,
 ];
 
 /// The version that a call returns, or 0 if it has no row.
@@ -219,6 +236,8 @@ async fn read(kind: Kind, id: u64, is_first: bool) -> u64 {
             db.for_entity::<Single>(id).load(load).await.unwrap().song.version
         }
         Kind::Absence => absent(id).await.map_or(0, |row| row.version),
+        Kind::EmptyList => empty_list(id).await.first().map_or(0, |song| song.version),
+        Kind::DeclaredEmptyList => declared_empty_list(id).await.first().map_or(0, |song| song.version),
         Kind::CachedError => cached_error(id).await.map_or(0, |row| row.version),
         Kind::Outage => outage(id).await.map_or(0, |row| row.version),
         Kind::OutageOfEntity => outage_of_entity(id).await.map_or(0, |song| song.version),
@@ -269,7 +288,7 @@ async fn join_late(pair: &Pair, kinds: &[Kind], write: impl AsyncFn(u64)) -> Vec
 #[tokio::test]
 async fn a_late_call_sees_a_write_of_another_process() {
     on_each_tier(async |pair| {
-        let kinds = [&WITH_KNOWN_TAGS[..], &[Kind::Absence, Kind::CachedError]].concat();
+        let kinds = [&WITH_KNOWN_TAGS[..], &[Kind::Absence, Kind::EmptyList, Kind::CachedError]].concat();
         let mut wrong = join_late(pair, &kinds, async |id| edit(id).await).await;
         wrong.retain(|seen| seen.versions != [1, 1] || seen.loads != 2);
         assert_eq!(wrong, []);
