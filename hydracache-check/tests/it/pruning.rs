@@ -93,8 +93,11 @@ fn a_file_keeps_its_line_ends_when_it_shrinks() {
 fn prune_keeps_what_something_unseen_may_need() {
     let comment = (r#""letters.tray"])]"#, r#""letters.tray" /* for the export */])]"#);
     let no_query = ("query(\"select 1 from trays\")", "outside()");
-    let cases: [(&[_], _); 9] = [
+    let after_list = (r#""letters.tray"])]"#, r#""letters.tray"]) /* for the export */]"#);
+    let cases: [(&[_], _); 11] = [
         (&[comment], ("", "")),
+        (&[after_list], ("", "")),
+        (&[], ("exception.txt", "write an_old_name")),
         (&[no_query], ("", "")),
         (&[], ("exception.txt", "read in_tray")),
         (&[], ("exception.txt", "table letters")),
@@ -111,6 +114,38 @@ fn prune_keeps_what_something_unseen_may_need() {
         assert_contains(&attributes(&copy)[1], "letters.tray");
         assert_contains(&attributes(&copy)[2], "letters.tray");
     }
+}
+
+#[test]
+fn prune_keeps_a_tag_beside_an_invalidation_that_is_not_proved() {
+    for by_hand in ["letter::invalidate(tray);", "if tray > 0 { letter::invalidate(id); }", "cache.flush();"]
+    {
+        let beside = format!(".bind(tray).execute(); {by_hand}");
+        let copy = copy(&[(".bind(tray).execute();", &beside)], &[]);
+        let before = copy.linked_text();
+        copy.prune().unwrap();
+        assert_eq!(copy.linked_text(), before);
+    }
+}
+
+#[test]
+fn prune_keeps_an_attribute_before_a_call_that_may_commit() {
+    let write = r#"query("delete from letters where id = ?").bind(id).bind(tray).execute();"#;
+    let helper = format!("fn delete(id: i64, tray: i64) {{ {write} }} fn finish(unit: Unit) {{}}\n");
+    for (body, is_kept) in [("delete(id, tray); finish(unit);", true), ("delete(id, tray);", false)] {
+        let copy = Checkout::of("letters", &(edited(&[(write, body)]) + &helper), &[]);
+        copy.prune().unwrap_err();
+        assert_eq!(attributes(&copy)[4].contains("letters.id:{id}"), is_kept, "{body}");
+    }
+}
+
+#[test]
+fn a_tag_with_a_former_name_fails_no_right_program() {
+    let schema = ("const SCHEMA: &str =", "#[cfg(test)] const SCHEMA: &str =");
+    let migration =
+        "create table letters (id integer primary key, tray integer, subject text, opened integer);
+        alter table letters drop column id; alter table letters add column number integer unique";
+    copy(&[schema, ("where id", "where number")], &[("1.sql", migration)]).check().unwrap();
 }
 
 #[test]
@@ -161,6 +196,9 @@ fn a_variant_for_another_cfg_is_checked_from_its_source() {
     assert_contains(&copy.check().unwrap_err(), "does not invalidate `in_tray`");
     copy.fix().unwrap_err();
     assert_eq!(copy.linked_text(), complete);
+
+    let other_read = r#"#[cfg(feature = "other")] #[cached(tags = ["trays"])] fn in_tray(tray: i64) {}"#;
+    Checkout::of("letters", &(variant(r#""letters.id:{id}", "trays""#) + other_read), &[]).check().unwrap();
 }
 
 #[test]
@@ -189,6 +227,11 @@ fn a_write_that_has_moved_into_a_task_fails() {
 
     let joined = format!("{spawned} tasks.join_next().await;");
     copy(&[group, (write, &joined)], &[]).check().unwrap();
+
+    let handle = (group.0, "fn burn(id: i64, tray: i64, tasks: &Handle)");
+    let through_channel = format!("tasks.spawn(async move {{ {write} done.send(()) }}); finished.await;");
+    let report = copy(&[handle, (write, &through_channel)], &[]).check();
+    assert!(!format!("{report:?}").contains("the write runs in a task"), "{report:?}");
 }
 
 #[test]
@@ -208,4 +251,5 @@ fn an_attribute_that_has_lost_its_write_covers_only_its_own_id() {
         "`merge` updates `letters.opened`, but does not invalidate `letter`",
     );
     check("copy").unwrap();
+    check("original); announce(copy); } fn announce(id: i64) { open(id").unwrap();
 }
