@@ -131,21 +131,28 @@ fn prune_keeps_a_tag_beside_an_invalidation_that_is_not_proved() {
 #[test]
 fn prune_keeps_an_attribute_before_a_call_that_may_commit() {
     let write = r#"query("delete from letters where id = ?").bind(id).bind(tray).execute();"#;
-    let helper = format!("fn delete(id: i64, tray: i64) {{ {write} }} fn finish(unit: Unit) {{}}\n");
-    for (body, is_kept) in [("delete(id, tray); finish(unit);", true), ("delete(id, tray);", false)] {
-        let copy = Checkout::of("letters", &(edited(&[(write, body)]) + &helper), &[]);
+    let helpers = format!(
+        r#"fn delete(id: i64, tray: i64) {{ {write} }} fn finish(unit: Unit) {{}}
+        fn log(unit: Unit) {{ query("delete from trays").execute(); }}"#
+    );
+    for (last, is_kept) in
+        [("finish(unit);", true), ("log(unit);", true), ("unit.end().await;", true), ("", false)]
+    {
+        let text = edited(&[(write, &format!("delete(id, tray); {last}"))]) + &helpers;
+        let copy = Checkout::of("letters", &text, &[TRAYS]);
         copy.prune().unwrap_err();
-        assert_eq!(attributes(&copy)[4].contains("letters.id:{id}"), is_kept, "{body}");
+        assert_eq!(attributes(&copy)[4].contains("letters.id:{id}"), is_kept, "{last}");
     }
 }
 
 #[test]
 fn a_tag_with_a_former_name_fails_no_right_program() {
     let schema = ("const SCHEMA: &str =", "#[cfg(test)] const SCHEMA: &str =");
-    let migration =
-        "create table letters (id integer primary key, tray integer, subject text, opened integer);
-        alter table letters drop column id; alter table letters add column number integer unique";
-    copy(&[schema, ("where id", "where number")], &[("1.sql", migration)]).check().unwrap();
+    let table = "create table letters (id integer, number integer primary key, tray integer, subject text, opened integer)";
+    for change in ["drop column id", "rename column id to sender"] {
+        let migration = format!("{table}; alter table letters {change}");
+        copy(&[schema, ("where id", "where number")], &[("1.sql", &migration)]).check().unwrap();
+    }
 }
 
 #[test]
@@ -199,6 +206,8 @@ fn a_variant_for_another_cfg_is_checked_from_its_source() {
 
     let other_read = r#"#[cfg(feature = "other")] #[cached(tags = ["trays"])] fn in_tray(tray: i64) {}"#;
     Checkout::of("letters", &(variant(r#""letters.id:{id}", "trays""#) + other_read), &[]).check().unwrap();
+    let same_tags = variant(r#""letters.id:{id}""#) + &other_read.replace("trays", "letters.tray");
+    assert_contains(&Checkout::of("letters", &same_tags, &[]).check().unwrap_err(), "invalidate `in_tray`");
 }
 
 #[test]
@@ -228,10 +237,8 @@ fn a_write_that_has_moved_into_a_task_fails() {
     let joined = format!("{spawned} tasks.join_next().await;");
     copy(&[group, (write, &joined)], &[]).check().unwrap();
 
-    let handle = (group.0, "fn burn(id: i64, tray: i64, tasks: &Handle)");
     let through_channel = format!("tasks.spawn(async move {{ {write} done.send(()) }}); finished.await;");
-    let report = copy(&[handle, (write, &through_channel)], &[]).check();
-    assert!(!format!("{report:?}").contains("the write runs in a task"), "{report:?}");
+    copy(&[group, (write, &through_channel)], &[]).check().unwrap();
 }
 
 #[test]
