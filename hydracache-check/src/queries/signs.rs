@@ -2,33 +2,15 @@
 
 use crate::tokens::STRING;
 
+const CLOCK_WORDS: [&str; 6] =
+    ["current_date", "current_time", "current_timestamp", "localtime", "localtimestamp", "tablesample"];
+
 /// The first word of a statement that gives another value each time. `text` has the contents of its strings.
 pub(super) fn clock_in_sql(words: &[&str], text: &str) -> Option<String> {
     for at in 0..words.len() {
         match words[at..] {
-            [name @ ("current_date" | "current_time" | "current_timestamp"), ..]
-            | [name @ ("localtime" | "localtimestamp" | "tablesample"), ..] => return Some(name.to_owned()),
-            // With an argument, these only convert it.
-            [
-                name @ ("date" | "datetime" | "julianday" | "time" | "unix_timestamp" | "unixepoch"),
-                "(",
-                ")",
-                ..,
-            ]
-            | [
-                name @ ("now" | "clock_timestamp" | "statement_timestamp" | "transaction_timestamp"),
-                "(",
-                ..,
-            ]
-            | [
-                name @ ("curdate" | "curtime" | "sysdate" | "utc_date" | "utc_time" | "utc_timestamp"),
-                "(",
-                ..,
-            ]
-            | [name @ ("rand" | "random"), "(", ..]
-            | [name @ "strftime", "(", STRING, ")", ..]
-            | [name @ "age", "(", _, ")", ..]
-            | [name @ "age", "(", _, ".", _, ")", ..] => return Some(format!("{name}()")),
+            [name, ..] if CLOCK_WORDS.contains(&name) => return Some(name.to_owned()),
+            [name, "(", ref rest @ ..] if is_clock_call(name, rest) => return Some(format!("{name}()")),
             _ => {}
         }
     }
@@ -38,6 +20,31 @@ pub(super) fn clock_in_sql(words: &[&str], text: &str) -> Option<String> {
     let lower = text.to_ascii_lowercase();
     let mut moments = ["'now'", "'subsec'", "'today'", "'tomorrow'", "'yesterday'"].into_iter();
     moments.find(|moment| lower.contains(moment)).map(str::to_owned)
+}
+
+/// `rest` follows the opening parenthesis.
+fn is_clock_call(name: &str, rest: &[&str]) -> bool {
+    match name {
+        "now"
+        | "clock_timestamp"
+        | "statement_timestamp"
+        | "transaction_timestamp"
+        | "curdate"
+        | "curtime"
+        | "sysdate"
+        | "utc_date"
+        | "utc_time"
+        | "utc_timestamp"
+        | "rand"
+        | "random" => true,
+        // With one more argument, these only convert it.
+        "date" | "datetime" | "julianday" | "time" | "unix_timestamp" | "unixepoch" => {
+            matches!(rest, [")", ..])
+        }
+        "strftime" => matches!(rest, [STRING, ")", ..]),
+        "age" => matches!(rest, [_, ")", ..] | [_, ".", _, ")", ..]),
+        _ => false,
+    }
 }
 
 /// Whether another crate's item is a clock or a source of random numbers. An `Instant` only measures.

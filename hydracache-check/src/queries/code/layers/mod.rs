@@ -122,7 +122,7 @@ impl<'a> Sharing<'a> {
                 self.add_query(name, first, None);
             }
             (_, count) if drivers::runs_on_receiver(name, count) => {
-                self.add_query(name, &call.receiver, None)
+                self.add_query(name, &call.receiver, None);
             }
             ("execute", 1) if self.is_query(first) || is_statement(first) => {
                 self.add_query(name, &call.receiver, None);

@@ -42,7 +42,7 @@ impl Flow<'_> {
         for (input, argument) in inputs.zip(arguments) {
             match (input, argument) {
                 (FnArg::Typed(typed), _) if scope.is_of_any_table(&typed.ty) => {
-                    tables.push(self.table_for(argument, verb))
+                    tables.push(self.table_for(argument, verb));
                 }
                 (FnArg::Typed(_), _) => {}
                 (FnArg::Receiver(_), Value::Own(_, of_receiver)) => types.extend_from_slice(of_receiver),
