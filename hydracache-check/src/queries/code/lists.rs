@@ -3,12 +3,9 @@
 use syn::{Expr, Pat};
 
 use super::bindings::without_iterators;
-use super::scope::Scope;
+use super::scope::{List, Scope};
 use super::text::{arguments, without_conversions};
 use crate::source::{last_word, name_of, ungrouped, words};
-
-/// The text of each element, or that of each part if the elements are tuples.
-pub(super) type List = Vec<Vec<Option<String>>>;
 
 impl Scope<'_> {
     pub(super) fn list_of(&self, expr: &Expr) -> Option<List> {

@@ -31,7 +31,8 @@ impl Scope<'_> {
                 }
                 "include_str" => {
                     let path = self.text_of(arguments(&call.mac).first()?)?;
-                    // The path of a missing file or of a script stays, because `strings.rs` has rules for those.
+                    // The path of a missing file or of a script stays, because `strings.rs` has rules for
+                    // those.
                     is_sql_file(&path)
                         .then(|| self.sql_file(&path).filter(|text| !creates_table(text)).unwrap_or(path))
                 }
