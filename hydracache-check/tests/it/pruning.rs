@@ -135,9 +135,16 @@ fn prune_keeps_an_attribute_before_a_call_that_may_commit() {
         r#"fn delete(id: i64, tray: i64) {{ {write} }} fn finish(unit: Unit) {{}}
         fn log(unit: Unit) {{ query("delete from trays").execute(); }}"#
     );
-    for (last, is_kept) in
-        [("finish(unit);", true), ("log(unit);", true), ("unit.end().await;", true), ("", false)]
-    {
+    for (last, is_kept) in [
+        ("finish(unit);", true),
+        ("log(unit);", true),
+        ("unit.end().await;", true),
+        (
+            "query(\"update letters set subject = 'a' where id = ?\").bind(tray).execute(); finish(unit);",
+            true,
+        ),
+        ("", false),
+    ] {
         let text = edited(&[(write, &format!("delete(id, tray); {last}"))]) + &helpers;
         let copy = Checkout::of("letters", &text, &[TRAYS]);
         copy.prune().unwrap_err();
@@ -239,6 +246,15 @@ fn a_write_that_has_moved_into_a_task_fails() {
 
     let through_channel = format!("tasks.spawn(async move {{ {write} done.send(()) }}); finished.await;");
     copy(&[group, (write, &through_channel)], &[]).check().unwrap();
+
+    let handle = (group.0, "fn burn(id: i64, tray: i64, tasks: &Handle)");
+    assert_contains(
+        &copy(&[handle, (write, &spawned)], &[]).check().unwrap_err(),
+        "the write runs in a task",
+    );
+    for wait in ["finished(receiver).await;", "tokio::join!(first, second);"] {
+        copy(&[handle, (write, &format!("{spawned} {wait}"))], &[]).check().unwrap();
+    }
 }
 
 #[test]
