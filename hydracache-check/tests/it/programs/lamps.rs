@@ -13,7 +13,7 @@ fn watts(id: i64) -> i64 {
 }
 
 #[invalidates(tags = ["lamps.id:{id}"])]
-fn dim(_db: &impl super::driver::Executor, id: i64) {
+fn dim(db: &impl super::driver::Executor, id: i64) {
     query("update lamps set watts = 5 where id = ?").bind(id).execute();
 }
 
@@ -23,7 +23,7 @@ fn amps(id: i64) -> i64 {
 }
 
 #[invalidates(tags = ["fuse:{id}"])]
-fn change(_db: &impl super::driver::Executor, id: i64) {
+fn change(db: &impl super::driver::Executor, id: i64) {
     query("update fuses set amps = 5 where id = ?").bind(id).execute();
 }
 
