@@ -253,8 +253,12 @@ fn a_write_that_has_moved_into_a_task_fails() {
         "the write runs in a task",
     );
     for wait in ["finished(receiver).await;", "tokio::join!(first, second);"] {
-        copy(&[handle, (write, &format!("{spawned} {wait}"))], &[]).check().unwrap();
+        for spawner in [handle, group] {
+            copy(&[spawner, (write, &format!("{spawned} {wait}"))], &[]).check().unwrap();
+        }
     }
+    let logged = format!("{spawned} log(id).await;");
+    assert_contains(&copy(&[group, (write, &logged)], &[]).check().unwrap_err(), "the write runs in a task");
 }
 
 #[test]
