@@ -212,7 +212,8 @@ fn a_variant_for_another_cfg_is_checked_from_its_source() {
     assert_eq!(copy.linked_text(), complete);
 
     let other_read = r#"#[cfg(feature = "other")] #[cached(tags = ["trays"])] fn in_tray(tray: i64) {}"#;
-    Checkout::of("letters", &(variant(r#""letters.id:{id}", "trays""#) + other_read), &[]).check().unwrap();
+    let other_tags = variant(r#""letters.id:{id}", "trays""#) + other_read;
+    assert_contains(&Checkout::of("letters", &other_tags, &[]).check().unwrap(), "retitle (another `cfg`)");
     let same_tags = variant(r#""letters.id:{id}""#) + &other_read.replace("trays", "letters.tray");
     assert_contains(&Checkout::of("letters", &same_tags, &[]).check().unwrap_err(), "invalidate `in_tray`");
 }
