@@ -5,7 +5,7 @@ use std::collections::{BTreeSet, HashMap};
 use std::rc::Rc;
 
 use super::{Program, reachable};
-use crate::queries::bindings::{Binding, Type, Value};
+use crate::queries::bindings::{Binding, Conversion, Id, Type, Value};
 use crate::queries::effects::Effects;
 use crate::source::{FunctionId, Source};
 
@@ -14,11 +14,21 @@ type Values = Rc<BTreeSet<Value>>;
 /// For each function that may lead to one statement, its callees that do so too.
 type Routes = HashMap<FunctionId, Vec<FunctionId>>;
 
+/// The function with a statement, the values there, and the function that is asked for them.
+type Question = (FunctionId, Values, FunctionId, Needs);
+
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+enum Needs {
+    /// A write must return its result whenever it has committed.
+    FinalResult,
+    AnyResult,
+}
+
 pub(super) struct Calls {
     /// For each function, all that call it, pass it as a value, or have a call that may mean it.
     users: Vec<Vec<FunctionId>>,
     routes: RefCell<HashMap<FunctionId, Rc<Routes>>>,
-    known: RefCell<HashMap<(FunctionId, Values, FunctionId), Option<Values>>>,
+    known: RefCell<HashMap<Question, Option<Values>>>,
 }
 
 impl Calls {
@@ -57,7 +67,9 @@ impl Program<'_> {
         let mut ids = BTreeSet::new();
         for binding in bindings {
             let values = self.values_in(function, binding)?;
-            if !binding.is_exact || !values.iter().all(Value::is_id_for_attribute) {
+            let has_uuid = values.iter().any(|value| value.conversion == Some(Conversion::UuidToText));
+            let lacks_feature = has_uuid && !self.schema.manifests.enable_uuid();
+            if !binding.is_exact || lacks_feature || !values.iter().all(Value::is_id_for_attribute) {
                 return None;
             }
             ids.extend(values.iter().cloned());
@@ -68,18 +80,35 @@ impl Program<'_> {
     /// Each value that the binding has while `function` runs, as an attribute of `function` would refer to
     /// it. `None` if one of them is unknown there.
     pub(crate) fn values_in(&self, function: FunctionId, binding: &Binding) -> Option<Values> {
-        let question = (binding.function, Rc::clone(&binding.values), function);
+        self.follow(function, binding, Needs::FinalResult)
+    }
+
+    /// The same for the one value that a read returns for each of its rows, if that can be in a tag.
+    pub(crate) fn row_key_in(&self, read: FunctionId, binding: &Binding) -> Option<Value> {
+        let values = self.follow(read, binding, Needs::AnyResult)?;
+        let (Some(key), 1) = (values.first(), values.len()) else { return None };
+        let lacks_feature = key.of_type.id()? == Id::Uuid && !self.schema.manifests.enable_uuid();
+        (binding.is_exact && !lacks_feature).then(|| key.clone())
+    }
+
+    fn follow(&self, function: FunctionId, binding: &Binding, needs: Needs) -> Option<Values> {
+        let question = (binding.function, Rc::clone(&binding.values), function, needs);
         if let Some(answer) = self.calls.known.borrow().get(&question) {
             return answer.clone();
         }
         // A recursive call finds this answer, because it may pass any value.
         self.calls.known.borrow_mut().insert(question.clone(), None);
-        let answer = self.collect_values(function, binding).map(Rc::new);
+        let answer = self.collect_values(function, binding, needs).map(Rc::new);
         self.calls.known.borrow_mut().insert(question, answer.clone());
         answer
     }
 
-    fn collect_values(&self, function: FunctionId, binding: &Binding) -> Option<BTreeSet<Value>> {
+    fn collect_values(
+        &self,
+        function: FunctionId,
+        binding: &Binding,
+        needs: Needs,
+    ) -> Option<BTreeSet<Value>> {
         let module = &self.source.modules[self.source.functions[function].module].path;
         let is_visible = |value: &Value| module.starts_with(&value.visible_in);
         let mut values = BTreeSet::new();
@@ -93,9 +122,16 @@ impl Program<'_> {
             if effects.passed.contains(&callee) || effects.ambiguous.contains(&as_method) {
                 return None;
             }
-            for inner in &*self.values_in(callee, binding)? {
+            for inner in &*self.follow(callee, binding, needs)? {
                 if !is_visible(inner) {
                     return None;
+                }
+                if inner.is_result() {
+                    if needs == Needs::FinalResult && !effects.outcome.as_ref()?.is_final {
+                        return None;
+                    }
+                    values.insert(returned_as(inner, effects, callee)?);
+                    continue;
                 }
                 for arguments in effects.calls.get(&callee)? {
                     values.insert(passed_as(inner, arguments)?);
@@ -109,20 +145,21 @@ impl Program<'_> {
 /// What the caller has for a value of its callee.
 fn passed_as(inner: &Value, arguments: &[Option<Value>]) -> Option<Value> {
     let (position, declared) = inner.argument.as_ref()?;
-    let mut outer = arguments.get(*position)?.clone()?;
-    // With another type, the compiler has applied a `Deref` or the callee is generic.
-    let is_same = outer.of_type == *declared || outer.of_type.is_spelled_like(declared);
-    match &inner.path[1..] {
-        [] if is_same => {}
-        [] => outer.of_type = Type::Other,
-        fields if is_same => {
-            outer.path.extend_from_slice(fields);
-            outer.of_type = inner.of_type.clone();
-            if inner.visible_in.len() > outer.visible_in.len() {
-                outer.visible_in.clone_from(&inner.visible_in);
-            }
-        }
-        _ => return None,
+    let outer = arguments.get(*position)?.clone()?;
+    let is_same = outer.of_type.is_passed_as(declared);
+    match (&inner.path[1..], inner.conversion) {
+        ([], None) if is_same => Some(outer),
+        ([], Some(conversion)) if is_same => outer.converted(inner.of_type.clone(), conversion),
+        ([], _) => Some(Value { of_type: Type::Other, ..outer }),
+        (fields, _) if is_same => Some(outer.with_fields(fields, inner)),
+        _ => None,
     }
-    Some(outer)
+}
+
+/// What a function returns for a part of its callee's result.
+fn returned_as(inner: &Value, effects: &Effects, callee: FunctionId) -> Option<Value> {
+    let outcome = effects.outcome.as_ref()?;
+    // The rows of a second call are not in the result.
+    let is_only_call = outcome.callee == Some(callee) && effects.calls.get(&callee)?.len() == 1;
+    if is_only_call { outcome.pass_on(inner) } else { None }
 }

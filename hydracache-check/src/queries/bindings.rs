@@ -6,6 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
+pub(crate) use super::id_types::{Id, Type, Wraps};
 use crate::schema::{ColumnType, Schema};
 use crate::source::{FunctionId, ItemPath};
 
@@ -30,6 +31,9 @@ pub(crate) struct Binding {
     pub(crate) values: Rc<BTreeSet<Value>>,
     /// Whether two values that the database takes for equal also give the same tag.
     pub(crate) is_exact: bool,
+    /// A tag by hand with another id is only listed. Right programs have such tags from a time when the check
+    /// did not see this binding.
+    pub(crate) is_lenient: bool,
 }
 
 /// What a placeholder in a function's attribute can refer to.
@@ -42,45 +46,62 @@ pub(crate) struct Value {
     pub(crate) argument: Option<(usize, Type)>,
     /// The module within which code can refer to the fields. Empty if they are public.
     pub(crate) visible_in: ItemPath,
+    /// How the code has turned what is at the path into `of_type`.
+    pub(crate) conversion: Option<Conversion>,
 }
 
-/// A Rust type, without references and smart pointers.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub(crate) enum Type {
-    Id(Id),
-    /// `Some(7)` gives the same tag as `7`.
-    Optional(Id),
-    /// One of the program's structs. It has an id if it only wraps that id, and derives `KeySegment`.
-    Struct(ItemPath, Option<Id>),
-    Tuple(Vec<Type>),
-    /// A slice, an array, a `Vec` or a set.
-    List(Box<Type>),
-    /// An extractor of a web framework, such as `Path<i64>`.
-    Extractor(Box<Type>),
-    Other,
-}
-
-/// The types of one variant all give the same tag for the same value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub(crate) enum Id {
-    Integer,
-    Text,
-    Bytes,
-    Uuid,
+pub(crate) enum Conversion {
+    /// It leaves the tag's text as it is, as `u32 as i64` does.
+    Lossless,
+    /// The same, but the tag needs the `uuid` feature.
+    UuidToText,
+    /// A cast to this integer type, which may change the text. So the placeholder has it too.
+    Cast(&'static str),
 }
 
 impl Binding {
     pub(super) fn new(function: FunctionId, values: BTreeSet<Value>) -> Self {
-        Self { function, values: Rc::new(values), is_exact: true }
+        let values = values.into_iter().map(Value::unwrapped).collect();
+        Self { function, values: Rc::new(values), is_exact: true, is_lenient: false }
+    }
+
+    /// For the bindings of an ORM, and for those of returned rows.
+    pub(super) fn lenient(mut self) -> Self {
+        self.is_exact &= !self.values.iter().any(|value| value.of_type.is_opaque());
+        Self { is_lenient: true, ..self }
     }
 
     /// The binding after the database has compared its values with this column.
     pub(super) fn compared_with(mut self, schema: &Schema, table: &str, column: &str) -> Self {
-        self.is_exact &= self.values.iter().all(|value| match value.of_type.id() {
-            Some(id) => id.is_compared_exactly(schema, table, column),
-            None => false,
-        });
+        self.is_exact &=
+            self.values.iter().all(|value| value.of_type.is_compared_exactly(schema, table, column));
         self
+    }
+
+    /// The binding after an insert or an update has written its values to this column.
+    pub(super) fn stored_in(mut self, schema: &Schema, table: &str, column: &str) -> Self {
+        let is_limited = schema
+            .tables
+            .get(table)
+            .is_some_and(|table| table.types.of(column) == ColumnType::LimitedVarchar);
+        if is_limited && self.has_text() && schema.manifests.name_postgres() {
+            self.is_exact = false;
+        }
+        self.compared_with(schema, table, column)
+    }
+
+    /// The binding of an existing row, if an upsert has inserted this one and has the column as its target.
+    pub(super) fn in_conflict_with(mut self, schema: &Schema, table: &str, column: &str) -> Self {
+        let is_loose = schema.tables.get(table).is_none_or(|table| table.in_loose_keys.contains(column));
+        if is_loose && self.has_text() {
+            self.is_exact = false;
+        }
+        self
+    }
+
+    fn has_text(&self) -> bool {
+        self.values.iter().any(|value| value.of_type.id() == Some(Id::Text))
     }
 
     pub(super) fn has_result(&self) -> bool {
@@ -89,9 +110,65 @@ impl Binding {
 }
 
 impl Value {
-    /// The text between the braces, such as `user.id`.
+    /// What a function returns.
+    pub(super) fn result(of_type: Type) -> Self {
+        Self {
+            path: vec![RESULT.to_owned()],
+            of_type,
+            argument: None,
+            visible_in: Vec::new(),
+            conversion: None,
+        }
+    }
+
+    /// The text between the braces, such as `user.id` or `id as i64`.
     pub(crate) fn placeholder(&self) -> String {
-        self.path.join(".")
+        match self.cast() {
+            Some(target) => format!("{} as {target}", self.path.join(".")),
+            None => self.path.join("."),
+        }
+    }
+
+    pub(crate) fn cast(&self) -> Option<&'static str> {
+        if let Some(Conversion::Cast(target)) = self.conversion { Some(target) } else { None }
+    }
+
+    /// The same value after a further conversion. `None` if a placeholder cannot say both.
+    pub(crate) fn converted(mut self, to: Type, conversion: Conversion) -> Option<Self> {
+        // A placeholder cannot cast what is inside an `Option`, whose integers have no name.
+        let can_be_cast = matches!(self.of_type, Type::Id(Id::Integer(Some(_)))) && self.cast().is_none();
+        if matches!(conversion, Conversion::Cast(_)) && !can_be_cast {
+            return None;
+        }
+        self.conversion = self.conversion.max(Some(conversion));
+        self.of_type = to;
+        Some(self)
+    }
+
+    /// Continues the path with the fields of another value, which is a part of this one.
+    pub(crate) fn with_fields(mut self, fields: &[String], of: &Self) -> Self {
+        self.path.extend_from_slice(fields);
+        self.of_type = of.of_type.clone();
+        self.conversion = of.conversion;
+        self.restrict_to(&of.visible_in);
+        self
+    }
+
+    pub(super) fn restrict_to(&mut self, module: &[String]) {
+        if module.len() > self.visible_in.len() {
+            self.visible_in = module.to_vec();
+        }
+    }
+
+    /// The field of a wrapper whose own tag may be spelled differently.
+    fn unwrapped(mut self) -> Self {
+        if let Type::Struct(_, Some(Wraps::InField { id, name, visible_in })) = self.of_type.clone() {
+            self.path.push(name);
+            self.of_type = Type::Id(id);
+            self.conversion = Some(Conversion::Lossless);
+            self.restrict_to(&visible_in);
+        }
+        self
     }
 
     pub(crate) fn is_result(&self) -> bool {
@@ -108,41 +185,5 @@ impl Value {
         let loops = self.path.iter().filter(|step| *step == ELEMENT).count();
         let is_reachable = loops == 0 || (loops == 1 && self.path.iter().all(|step| step != RESULT));
         is_reachable && self.of_type.id().is_some()
-    }
-}
-
-impl Type {
-    pub(crate) fn id(&self) -> Option<Id> {
-        match self {
-            Self::Id(id) | Self::Optional(id) => Some(*id),
-            Self::Struct(_, id) => *id,
-            Self::Tuple(_) | Self::List(_) | Self::Extractor(_) | Self::Other => None,
-        }
-    }
-
-    /// Whether both are ids that give the same tag for the same value.
-    pub(crate) fn is_spelled_like(&self, other: &Self) -> bool {
-        match (self, other) {
-            (Self::Id(one) | Self::Optional(one), Self::Id(other) | Self::Optional(other)) => one == other,
-            _ => self.id().is_some() && self == other,
-        }
-    }
-}
-
-impl Id {
-    fn is_compared_exactly(self, schema: &Schema, table: &str, column: &str) -> bool {
-        if self == Self::Integer {
-            return true;
-        }
-        let Some(table) = schema.tables.get(table) else { return false };
-        let foreign_keys = table.references.iter().flat_map(|reference| &reference.columns);
-        let is_key = table.key.iter().chain(foreign_keys).any(|key| key == column);
-        match table.types.of(column) {
-            // MySQL ignores case, but has no keys of this type.
-            ColumnType::Text => is_key,
-            // PostgreSQL accepts several spellings of one UUID, so a string does not do.
-            ColumnType::Uuid | ColumnType::Blob => self != Self::Text,
-            _ => false,
-        }
     }
 }

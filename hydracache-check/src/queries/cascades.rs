@@ -66,7 +66,9 @@ impl<'a> Cascades<'a> {
         self.complete(&mut change);
         let is_known = changes.iter().any(|known| {
             let is_alike = known.table == change.table && known.kind == change.kind;
-            let has_same_rows = known.before == change.before && known.after == change.after;
+            let has_same_rows = known.before == change.before
+                && known.after == change.after
+                && known.returned == change.returned;
             is_alike && known.made_by == change.made_by && (has_same_rows || change.cascade_of.is_some())
         });
         if !is_known {
@@ -145,6 +147,8 @@ impl<'a> Cascades<'a> {
             let is_unknown = assigned.contains(ALL)
                 || self.triggers.fired_by(change).iter().any(|fired| !fired.doubts.is_empty());
             change.after.retain(|column, _| !is_unknown && !assigned.contains(column));
+            // SQLite returns a row before its triggers have run.
+            change.returned.retain(|column, _| !is_unknown && !assigned.contains(column));
             let Kind::Update(set) = &mut change.kind else { return };
             if let Some(table) = self.schema.tables.get(&change.table) {
                 let generated = table.generated.iter().filter(|(_, inputs)| !inputs.is_disjoint(set));

@@ -6,7 +6,7 @@ use crate::schema::{Action, Reference, Schema};
 
 /// `changes` are those of one statement, with their cascades.
 pub(super) fn add_bindings(changes: &mut [Change], schema: &Schema) {
-    if changes.iter().all(|change| change.before.is_empty()) {
+    if changes.iter().all(|change| change.before.is_empty() && change.returned.is_empty()) {
         return;
     }
     // A partition does not list the foreign keys of its table, so the ways to it are unknown.
@@ -15,6 +15,7 @@ pub(super) fn add_bindings(changes: &mut [Change], schema: &Schema) {
     if changes.iter().any(is_partition) && changes.iter().any(|change| has_references_to(change, schema)) {
         for change in changes {
             change.before.clear();
+            change.returned.clear();
         }
         return;
     }
@@ -35,6 +36,7 @@ pub(super) fn add_bindings(changes: &mut [Change], schema: &Schema) {
     }
     for (at, before) in revised {
         changes[at].before = before;
+        changes[at].returned.clear();
     }
 }
 

@@ -28,7 +28,7 @@ pub(super) struct Script<'a> {
 
 impl Schema {
     pub(crate) fn read(layout: &Layout, source: &Source) -> Self {
-        let mut schema = Self::default();
+        let mut schema = Self { manifests: layout.manifests.clone(), ..Self::default() };
         let mut scripts = Vec::new();
         let paths = layout.sql_files.iter().map(|file| &*file.shown).collect();
         for file in layout.sql_files.iter().filter(|file| !is_down(&file.shown, &paths)) {

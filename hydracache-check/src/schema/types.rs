@@ -14,6 +14,9 @@ pub(crate) enum ColumnType {
     Uuid,
     Blob,
     Text,
+    Varchar,
+    /// `varchar(n)`. PostgreSQL drops the spaces that do not fit.
+    LimitedVarchar,
     /// Any other type, and any column with its own collation.
     Other,
 }
@@ -81,6 +84,8 @@ impl ColumnType {
             ["uuid", ..] => Self::Uuid,
             ["blob" | "bytea", ..] => Self::Blob,
             ["text", ..] => Self::Text,
+            ["varchar", "(", ..] | ["character", "varying", "(", ..] => Self::LimitedVarchar,
+            ["varchar", ..] | ["character", "varying", ..] => Self::Varchar,
             _ => Self::Other,
         }
     }

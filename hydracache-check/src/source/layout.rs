@@ -8,7 +8,7 @@ use cargo_metadata::Package;
 use walkdir::{DirEntry, WalkDir};
 
 use super::packages::{self, Outsider};
-use super::{File, Unreadable, canonical};
+use super::{File, Manifests, Unreadable, canonical};
 
 /// Next to a `Cargo.toml`, these are not part of the program.
 const NOT_THE_PROGRAM: [&str; 5] = ["tests", "examples", "benches", "target", "build.rs"];
@@ -19,6 +19,7 @@ pub(crate) struct Layout {
     pub(crate) root: PathBuf,
     pub(crate) sql_files: Vec<File>,
     pub(crate) rust_files: Vec<File>,
+    pub(crate) manifests: Manifests,
     /// The root file and the name of each crate that Cargo knows.
     pub(super) crates: Vec<(PathBuf, String)>,
     pub(super) unreadable: Vec<Unreadable>,
@@ -72,7 +73,8 @@ impl Layout {
 
     pub(crate) fn of_directories(directories: &[PathBuf]) -> Result<Self, String> {
         let starts = directories.iter().map(|path| existing(path)).collect::<Result<Vec<_>, _>>()?;
-        let mut layout = Self { root: common_directory(&starts), ..Self::default() };
+        let root = common_directory(&starts);
+        let mut layout = Self { manifests: Manifests::around(&root), root, ..Self::default() };
         for start in &starts {
             layout.walk(start, |_| true);
         }
@@ -140,6 +142,7 @@ impl Layout {
     fn add_crates(&mut self, packages: &[Package]) {
         for package in packages {
             self.packages.insert(packages::directory_of(package));
+            self.manifests.add(package);
             for target in &package.targets {
                 self.crates.push((canonical(target.src_path.as_ref()), target.name.replace('-', "_")));
             }

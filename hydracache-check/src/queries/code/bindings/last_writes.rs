@@ -13,15 +13,26 @@ use crate::source::{last_word, macro_contents, wrapped_in};
 const HARMLESS_MACROS: [&str; 9] =
     ["debug", "eprintln", "error", "format", "info", "println", "trace", "vec", "warn"];
 
-/// Whether the function returns a result whenever this call, in the statement at this index, is committed.
-pub(super) fn is_last(statements: &[Stmt], at: usize, call: &ExprMethodCall) -> bool {
-    let commit = commit_of(statements, at, call).unwrap_or(at);
+/// Whether the function returns a result whenever a call in the statement at this index is committed. Its
+/// transaction may be one of these operands.
+pub(super) fn is_last(statements: &[Stmt], at: usize, operands: &[&Expr]) -> bool {
+    let commit = operands.iter().find_map(|operand| commit_of(statements, at, operand)).unwrap_or(at);
     !Findings::of(&statements[commit + 1..], None).may_fail && !Findings::of(statements, None).returns_early
 }
 
-/// The index of the statement that commits the call's transaction, if nothing else can commit it.
-fn commit_of(statements: &[Stmt], at: usize, call: &ExprMethodCall) -> Option<usize> {
-    let executor = if call.args.len() == 1 { &call.args[0] } else { &*call.receiver };
+/// What a driver's method runs on: the argument for sqlx, and the receiver for the others.
+pub(super) fn executor_of(call: &ExprMethodCall) -> &Expr {
+    if call.args.len() == 1 { &call.args[0] } else { &call.receiver }
+}
+
+/// Whether the statements may return another value than their last expression, apart from an error.
+pub(super) fn leaves_early(statements: &[Stmt], is_fallible: bool) -> bool {
+    let findings = Findings::of(statements, None);
+    findings.returns_early || (findings.has_question_mark && !is_fallible)
+}
+
+/// The index of the statement that commits the executor's transaction, if nothing else can commit it.
+fn commit_of(statements: &[Stmt], at: usize, executor: &Expr) -> Option<usize> {
     let name = variable_in(executor)?;
     let commit = at + statements[at..].iter().position(|statement| commits(statement, name))?;
     let is_shadowed = statements[at..commit].iter().any(|statement| declares(statement, name));
@@ -68,9 +79,11 @@ pub(super) fn declares(statement: &Stmt, name: &Ident) -> bool {
 }
 
 #[derive(Default)]
+#[expect(clippy::struct_excessive_bools, reason = "independent facts")]
 struct Findings<'a> {
     variable: Option<&'a Ident>,
     may_fail: bool,
+    has_question_mark: bool,
     /// It has a `return` with something else than an error.
     returns_early: bool,
     /// It commits the variable, or passes it by value.
@@ -94,7 +107,11 @@ impl<'a> Findings<'a> {
 impl Visit<'_> for Findings<'_> {
     fn visit_expr(&mut self, expr: &Expr) {
         match expr {
-            Expr::Try(_) | Expr::Await(_) | Expr::Index(_) => self.may_fail = true,
+            Expr::Try(_) => {
+                self.may_fail = true;
+                self.has_question_mark = true;
+            }
+            Expr::Await(_) | Expr::Index(_) => self.may_fail = true,
             Expr::Return(exit) => {
                 self.may_fail = true;
                 self.returns_early |=

@@ -6,19 +6,24 @@
 //! |---|---|
 //! | `types.rs` | what kind of id a type is |
 //! | `values.rs` | which argument an expression or a variable holds |
+//! | `conversions.rs` | the casts and methods that keep its tag |
 //! | `drivers.rs` | how each driver takes a string and its parameters |
 //! | `runs.rs` | collects the places that run each string |
-//! | `returned.rs` | whether the function returns the key of a new row |
+//! | `returned.rs` | which parts of a written row the function returns |
+//! | `outcome.rs` | the call whose rows it returns |
 //! | `last_writes.rs` | the statements after whose commit nothing can fail |
 
+mod conversions;
 mod drivers;
 mod last_writes;
+mod outcome;
 mod returned;
 mod runs;
 mod types;
 mod values;
 
 pub(super) use self::drivers::{is_future_of_sqlx, sqlx_name, start_of};
+pub(super) use self::outcome::outcome_of;
 pub(super) use self::runs::Runs;
 pub(super) use self::values::{is_written_out, without_iterators};
 

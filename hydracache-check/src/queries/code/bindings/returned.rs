@@ -2,16 +2,18 @@
 //!
 //! Only statements at the top of the body count, because they run exactly once.
 
+use syn::spanned::Spanned;
 use syn::{Expr, ExprMethodCall, Ident, Item, Member, Pat, ReturnType, Stmt};
 
 use super::drivers::{parameters_of, sqlx_name, start_of};
-use super::last_writes::{declares, is_last};
+use super::last_writes::{declares, executor_of, is_last};
 use super::types::{derives, first_argument};
 use super::values::is_written_out;
 use super::without_errors;
-use crate::queries::bindings::{RESULT, Type, Value};
+use crate::queries::bindings::{Type, Value};
 use crate::queries::code::scope::Scope;
-use crate::queries::sql::Returned;
+use crate::queries::outcome::Outcome;
+use crate::queries::sql::{Fetched, Returned};
 use crate::source::{last_word, name_of, wrapped_in};
 
 /// Where in a query the result comes from.
@@ -27,32 +29,70 @@ pub(super) enum Source {
 /// Each source, with the start of its query.
 pub(super) fn sources<'a>(scope: &Scope<'a>) -> Vec<(&'a Expr, Source)> {
     let statements = &scope.function.body.stmts[..];
-    let (Some(Stmt::Expr(tail, None)), Some(of_type)) = (statements.last(), type_of_result(scope)) else {
+    let of_type = success_type(scope).and_then(|written| scope.type_of(scope.function.module, written));
+    let (Some(Stmt::Expr(tail, None)), Some(of_type)) = (statements.last(), of_type) else {
         return Vec::new();
     };
-    let result = Value { path: vec![RESULT.to_owned()], of_type, argument: None, visible_in: Vec::new() };
+    let result = Value::result(of_type);
     let mut trace = Trace { scope, statements, found: Vec::new() };
     trace.add(wrapped_in(tail, "Ok").unwrap_or(tail), statements.len() - 1, &Part::Whole, result);
     trace.found
 }
 
+/// The start of the query, and where its rows go, if the outcome's call runs a query of sqlx.
+pub(super) fn fetched_by<'a>(
+    call: &'a Expr,
+    outcome: &Outcome,
+    scope: &Scope<'a>,
+) -> Option<(&'a Expr, Fetched)> {
+    let Expr::MethodCall(call) = call else { return None };
+    let methods = if outcome.is_list { &["fetch_all"][..] } else { &["fetch_one", "fetch_optional"] };
+    let statements = &scope.function.body.stmts[..];
+    let trace = Trace { scope, statements, found: Vec::new() };
+    let at = statements.iter().rposition(|statement| statement.span().start() <= outcome.at)?;
+    let (origin, name) = trace.sqlx_call(&call.receiver, at)?;
+    let fields = outcome.fields.clone();
+    let columns = match (&*name, origin, &outcome.row_type) {
+        _ if !methods.iter().any(|method| call.method == method) => return None,
+        ("query_scalar", ..) => Returned::Positions(vec![(0, outcome.row.clone()?)]),
+        ("query", Expr::Macro(_), _) | ("query_as", Expr::Macro(_), Type::Other) => Returned::Columns(fields),
+        ("query_as", Expr::Macro(_), row) => Returned::Columns(columns_of(scope, row, fields, true)),
+        ("query_as", _, Type::Tuple(_)) => Returned::Positions(
+            fields.into_iter().filter_map(|(at, own)| Some((at.parse().ok()?, own))).collect(),
+        ),
+        ("query_as", _, row) => Returned::Columns(columns_of(scope, row, fields, false)),
+        _ => return None,
+    };
+    Some((
+        start_of(&call.receiver),
+        Fetched { columns, is_list: outcome.is_list, is_final: outcome.is_final },
+    ))
+}
+
 /// The type in `Ok`.
-fn type_of_result(scope: &Scope) -> Option<Type> {
+pub(super) fn success_type<'a>(scope: &Scope<'a>) -> Option<&'a syn::Type> {
     let ReturnType::Type(_, written) = &scope.function.signature.as_ref()?.output else { return None };
     let syn::Type::Path(named) = &**written else { return None };
-    if last_word(&named.path) != "Result" {
-        return None;
-    }
+    let is_result = |path| matches!(&*last_word(path), "QueryResult" | "Result");
     // The program's own `Result<T>` may wrap its `T`.
     if let Some((_, _, declared)) = scope.declaration(scope.function.module, &named.path) {
         let Item::Type(alias) = declared else { return None };
         let syn::Type::Path(target) = &*alias.ty else { return None };
         let syn::Type::Path(success) = first_argument(&target.path)? else { return None };
-        if !success.path.is_ident(&alias.generics.type_params().next()?.ident) {
+        let is_named_so = is_result(&named.path) || is_result(&target.path);
+        if !is_named_so || !success.path.is_ident(&alias.generics.type_params().next()?.ident) {
             return None;
         }
+    } else if !is_result(&named.path) {
+        return None;
     }
-    scope.type_of(scope.function.module, first_argument(&named.path)?)
+    first_argument(&named.path)
+}
+
+/// The index of the `let` that a name means in the statement at this index.
+pub(super) fn declaration_of(statements: &[Stmt], name: &Ident, at: usize) -> Option<usize> {
+    let found = statements[..at].iter().rposition(|statement| declares(statement, name));
+    found.filter(|_| is_written_out(name))
 }
 
 /// Which part of an expression's value the function returns.
@@ -102,7 +142,7 @@ impl<'a> Trace<'a, '_> {
     }
 
     fn add_variable(&mut self, name: &Ident, used_at: usize, part: &Part, value: Value) {
-        let Some(at) = self.declaration_of(name, used_at) else { return };
+        let Some(at) = declaration_of(self.statements, name, used_at) else { return };
         let Stmt::Local(syn::Local { pat, init: Some(init), .. }) = &self.statements[at] else { return };
         let pattern = if let Pat::Type(typed) = pat { &*typed.pat } else { pat };
         match (pattern, part) {
@@ -122,12 +162,6 @@ impl<'a> Trace<'a, '_> {
         }
     }
 
-    /// The index of the `let` that a name means in the statement at this index.
-    fn declaration_of(&self, name: &Ident, at: usize) -> Option<usize> {
-        let found = self.statements[..at].iter().rposition(|statement| declares(statement, name));
-        found.filter(|_| is_written_out(name))
-    }
-
     /// Adds the queries that get the variable as a parameter.
     fn add_parameters(&mut self, name: &Ident, declared_at: usize, value: &Value) {
         for (at, statement) in self.statements.iter().enumerate().skip(declared_at + 1) {
@@ -135,8 +169,8 @@ impl<'a> Trace<'a, '_> {
             let run = without_errors(expr);
             let Expr::MethodCall(call) = run else { continue };
             if call.method != "execute"
-                || self.declaration_of(name, at) != Some(declared_at)
-                || !is_last(self.statements, at, call)
+                || declaration_of(self.statements, name, at) != Some(declared_at)
+                || !is_last(self.statements, at, &[executor_of(call)])
             {
                 continue;
             }
@@ -158,12 +192,19 @@ impl<'a> Trace<'a, '_> {
             (Part::RowId, _) => Returned::RowId(value),
             (Part::InsertId, _) => Returned::InsertId(value),
             _ if call.method != "fetch_one" => return,
-            (Part::Whole, "query_scalar") | (Part::First, "query_as") => Returned::FirstColumn(value),
+            (Part::Whole, "query_scalar") | (Part::First, "query_as") => {
+                Returned::Positions(vec![(0, value)])
+            }
             (Part::Field(column), "query") if is_macro => Returned::Columns(vec![(column.clone(), value)]),
-            (Part::Whole, "query_as") => Returned::Columns(self.columns_of(&value, is_macro)),
+            (Part::Whole, "query_as") => Returned::Columns(columns_of(
+                self.scope,
+                &value.of_type,
+                self.scope.fields_of(&value),
+                is_macro,
+            )),
             _ => return,
         };
-        if is_last(self.statements, at, call) {
+        if is_last(self.statements, at, &[executor_of(call)]) {
             self.found.push((start, Source::Outcome(returned)));
         }
     }
@@ -173,28 +214,33 @@ impl<'a> Trace<'a, '_> {
         let Expr::Path(variable) = start_of(chain) else {
             return Some((start_of(chain), sqlx_name(start_of(chain))?));
         };
-        let Stmt::Local(local) = &self.statements[self.declaration_of(variable.path.get_ident()?, at)?]
+        let Stmt::Local(local) =
+            &self.statements[declaration_of(self.statements, variable.path.get_ident()?, at)?]
         else {
             return None;
         };
         let value = start_of(&local.init.as_ref()?.expr);
         Some((value, sqlx_name(value)?))
     }
+}
 
-    /// The fields of a struct that get the columns with their names.
-    fn columns_of(&self, row: &Value, is_macro: bool) -> Vec<(String, Value)> {
-        let Some((_, declared)) = self.scope.struct_of(&row.of_type) else { return Vec::new() };
-        let has_options =
-            |attributes: &[syn::Attribute]| attributes.iter().any(|own| own.path().is_ident("sqlx"));
-        if !is_macro && (!derives(declared, "FromRow") || has_options(&declared.attrs)) {
-            return Vec::new();
-        }
-        let columns = declared.fields.iter().filter(|field| !has_options(&field.attrs)).filter_map(|field| {
-            let name = field.ident.as_ref()?;
-            Some((name_of(name), self.scope.field_of(row.clone(), &Member::Named(name.clone()))?))
-        });
-        columns.collect()
+/// Those fields of a struct that get the columns with their names.
+pub(super) fn columns_of(
+    scope: &Scope,
+    row: &Type,
+    mut fields: Vec<(String, Value)>,
+    is_macro: bool,
+) -> Vec<(String, Value)> {
+    let Some((_, declared)) = scope.struct_of(row) else { return Vec::new() };
+    let has_options =
+        |attributes: &[syn::Attribute]| attributes.iter().any(|own| own.path().is_ident("sqlx"));
+    if !is_macro && (!derives(declared, "FromRow") || has_options(&declared.attrs)) {
+        return Vec::new();
     }
+    let plain = declared.fields.iter().filter(|field| !has_options(&field.attrs));
+    let names: Vec<_> = plain.filter_map(|field| field.ident.as_ref()).map(name_of).collect();
+    fields.retain(|(name, _)| names.contains(name));
+    fields
 }
 
 /// The expression from which this one takes a part, and that part.
@@ -227,7 +273,7 @@ fn is_in_variable(expr: &Expr) -> bool {
 }
 
 /// Whether the pattern is an immutable variable with this name.
-fn is_fixed(pattern: &Pat, name: &Ident) -> bool {
+pub(super) fn is_fixed(pattern: &Pat, name: &Ident) -> bool {
     matches!(pattern, Pat::Ident(variable) if variable.ident == *name && variable.mutability.is_none() && is_written_out(&variable.ident))
 }
 

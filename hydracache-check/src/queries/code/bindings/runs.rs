@@ -3,10 +3,11 @@
 //! A string has bindings only if each mention of it is such a place. Any other mention, such as an argument
 //! of a helper, may run it with other values.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ptr;
 
 use foldhash::HashMap;
+use syn::spanned::Spanned;
 use syn::{Expr, Pat};
 
 use super::drivers::{parameters_of, start_of};
@@ -15,11 +16,14 @@ use super::values::is_written_out;
 use crate::queries::bindings::{Arguments, Binding};
 use crate::queries::code::calls::Usage;
 use crate::queries::code::scope::{Scope, Variable};
-use crate::queries::sql::{Bound, Returned, Text};
+use crate::queries::outcome::Outcome;
+use crate::queries::sql::{Bound, Fetched, Returned, Text};
 use crate::source::FunctionId;
 
-pub(in crate::queries::code) struct Runs {
+pub(in crate::queries::code) struct Runs<'a> {
     function: FunctionId,
+    /// The call whose rows the function returns.
+    returned_call: Option<&'a Expr>,
     by_text: HashMap<String, Mentions>,
     /// How many runs it has noted.
     noted: usize,
@@ -41,7 +45,10 @@ struct Run {
     /// The address of the expression that takes the string.
     start: *const Expr,
     parameters: Arguments,
+    /// The code of each parameter that is not an argument, by its position.
+    refused: BTreeMap<usize, String>,
     returned: Option<Returned>,
+    rows: Option<Fetched>,
 }
 
 /// What is known at the start of a `let`, before its variables hide others.
@@ -51,9 +58,9 @@ pub(in crate::queries::code) struct Let {
     prepared: Option<String>,
 }
 
-impl Runs {
-    pub(in crate::queries::code) fn of(function: FunctionId) -> Self {
-        Self { function, by_text: HashMap::default(), noted: 0, open_chain: None }
+impl<'a> Runs<'a> {
+    pub(in crate::queries::code) fn of(function: FunctionId, returned_call: Option<&'a Expr>) -> Self {
+        Self { function, returned_call, by_text: HashMap::default(), noted: 0, open_chain: None }
     }
 
     /// Notes an expression before its parts.
@@ -75,12 +82,21 @@ impl Runs {
             _ => scope.text_of_query(start, usage).map(|text| (text, Arguments::new())),
         };
         let Some((text, mut parameters)) = query else { return };
-        parameters.extend(parameters_of(expr).iter().map(|parameter| scope.value_of(parameter)));
+        let mut refused = BTreeMap::new();
+        for parameter in parameters_of(expr) {
+            let value = scope.value_of(&parameter);
+            if value.is_none() {
+                refused.extend(parameter.span().source_text().map(|code| (parameters.len(), code)));
+            }
+            parameters.push(value);
+        }
         self.by_text.entry(text).or_default().runs.push(Run {
             number: self.noted,
             start,
             parameters,
+            refused,
             returned: None,
+            rows: None,
         });
         self.noted += 1;
     }
@@ -138,11 +154,22 @@ impl Runs {
     }
 
     /// Gives each string what the function binds to it.
-    pub(in crate::queries::code) fn bind(mut self, texts: &mut [Text], scope: &Scope) {
+    pub(in crate::queries::code) fn bind(
+        mut self,
+        texts: &mut [Text],
+        scope: &Scope,
+        outcome: Option<&Outcome>,
+    ) {
         if self.by_text.values().all(|mentions| mentions.runs.is_empty()) {
             return;
         }
         self.add_result(scope);
+        if let (Some(outcome), Some(call)) = (outcome, self.returned_call)
+            && let Some((start, fetched)) = returned::fetched_by(call, outcome, scope)
+            && let Some(run) = self.only_run_at(start)
+        {
+            run.rows = Some(fetched);
+        }
         for text in &*texts {
             if let Some(mentions) = self.by_text.get_mut(&text.value) {
                 mentions.count += 1;
@@ -157,15 +184,17 @@ impl Runs {
         }
     }
 
-    /// One result cannot be the key of two inserts, so a string that runs in two places gets none.
+    /// One result cannot come from two runs, so a string that runs in two places has none.
+    fn only_run_at(&mut self, start: &Expr) -> Option<&mut Run> {
+        self.by_text.values_mut().find_map(|mentions| match &mut mentions.runs[..] {
+            [run] if ptr::eq(run.start, start) => Some(run),
+            _ => None,
+        })
+    }
+
     fn add_result(&mut self, scope: &Scope) {
         for (start, source) in returned::sources(scope) {
-            let mut single_runs =
-                self.by_text.values_mut().filter_map(|mentions| match &mut mentions.runs[..] {
-                    [run] => Some(run),
-                    _ => None,
-                });
-            let Some(run) = single_runs.find(|run| ptr::eq(run.start, start)) else { continue };
+            let Some(run) = self.only_run_at(start) else { continue };
             match source {
                 Source::Outcome(returned) => run.returned = Some(returned),
                 Source::Parameter { from_end, value } => {
@@ -191,6 +220,8 @@ fn bound_by(function: FunctionId, runs: &[Run]) -> Bound {
     });
     Bound {
         parameters: parameters.collect(),
+        refused: runs.iter().flat_map(|run| run.refused.clone()).collect(),
+        rows: first.rows.clone().map(|rows| (function, rows)),
         returned: first.returned.clone().map(|returned| (function, returned)),
     }
 }

@@ -2,8 +2,9 @@
 
 use syn::{GenericArgument, Item, ItemStruct, Member, PathArguments, Visibility};
 
-use crate::queries::bindings::{Id, Type, Value};
+use crate::queries::bindings::{Id, Type, Value, Wraps};
 use crate::queries::code::scope::Scope;
+use crate::source::options::options;
 use crate::source::{ItemPath, ModuleId, last_word, name_of, words};
 
 /// Aliases and wrappers can refer to each other in a cycle, in code that is not compiled.
@@ -37,17 +38,17 @@ impl<'a> Scope<'a> {
     fn named_type(&self, module: ModuleId, path: &syn::Path, depth: usize) -> Option<Type> {
         let name = last_word(path);
         let inner = |written| self.nested_type(module, written, depth + 1);
+        if let Some(integer) = Id::integer(&name) {
+            return Some(Type::Id(integer));
+        }
         match (&*name, first_argument(path)) {
-            ("i8" | "i16" | "i32" | "i64" | "isize" | "u8" | "u16" | "u32" | "u64" | "usize", _) => {
-                return Some(Type::Id(Id::Integer));
-            }
             ("str" | "String", _) => return Some(Type::Id(Id::Text)),
             ("Vec", Some(element)) => return Some(list_of(element, inner(element))),
             ("Arc" | "Box" | "Cow" | "Rc", Some(pointee)) => return inner(pointee),
             // For other types, `Some` may add a mark to the tag.
             ("Option", Some(some)) => {
                 return Some(match inner(some)? {
-                    Type::Id(id) if id != Id::Bytes => Type::Optional(id),
+                    Type::Id(id) if id != Id::Bytes => Type::Optional(id.unnamed()),
                     _ => Type::Other,
                 });
             }
@@ -83,13 +84,18 @@ impl<'a> Scope<'a> {
     }
 
     /// A `KeySegment` by hand may give two equal ids different tags, so only the derive counts.
-    fn wrapped_id(&self, module: ModuleId, declared: &ItemStruct, depth: usize) -> Option<Id> {
-        if declared.fields.len() != 1 || !derives(declared, "KeySegment") {
-            return None;
-        }
-        match self.nested_type(module, &declared.fields.iter().next()?.ty, depth + 1)? {
-            Type::Id(id) => Some(id),
-            _ => None,
+    fn wrapped_id(&self, module: ModuleId, declared: &ItemStruct, depth: usize) -> Option<Wraps> {
+        let (1, Some(field)) = (declared.fields.len(), declared.fields.iter().next()) else { return None };
+        let Type::Id(id) = self.nested_type(module, &field.ty, depth + 1)? else { return None };
+        match (derives(declared, "KeySegment"), is_transparent(declared)) {
+            (true, true) => Some(Wraps::Transparent(id)),
+            (true, false) => Some(Wraps::Opaque(id)),
+            (false, true) => Some(Wraps::InField {
+                id,
+                name: name_of_member(&declared.fields.members().next()?),
+                visible_in: visible_in(&field.vis, &self.index.source.modules[module].path).to_vec(),
+            }),
+            (false, false) => None,
         }
     }
 
@@ -101,6 +107,17 @@ impl<'a> Scope<'a> {
         }
     }
 
+    /// Each field of a struct or a tuple, by its name or position.
+    pub(super) fn fields_of(&self, value: &Value) -> Vec<(String, Value)> {
+        let members: Vec<_> = match (&value.of_type, self.struct_of(&value.of_type)) {
+            (Type::Tuple(elements), _) => (0..elements.len()).map(Member::from).collect(),
+            (_, Some((_, declared))) => declared.fields.members().collect(),
+            (_, None) => Vec::new(),
+        };
+        let named = |member| Some((name_of_member(member), self.field_of(value.clone(), member)?));
+        members.iter().filter_map(named).collect()
+    }
+
     pub(super) fn field_of(&self, mut value: Value, member: &Member) -> Option<Value> {
         if let (Type::Tuple(elements), Member::Unnamed(position)) = (&value.of_type, member) {
             value.of_type = elements.get(position.index as usize)?.clone();
@@ -109,17 +126,30 @@ impl<'a> Scope<'a> {
             let mut fields = declared.fields.iter().zip(declared.fields.members());
             let (field, _) = fields.find(|(_, own)| own == member)?;
             value.of_type = self.type_of(module, &field.ty)?;
-            let visible_in = visible_in(&field.vis, &self.index.source.modules[module].path);
-            if visible_in.len() > value.visible_in.len() {
-                value.visible_in = visible_in.to_vec();
-            }
+            value.restrict_to(visible_in(&field.vis, &self.index.source.modules[module].path));
         }
-        value.path.push(match member {
-            Member::Named(name) => name_of(name),
-            Member::Unnamed(position) => position.index.to_string(),
-        });
+        value.path.push(name_of_member(member));
         Some(value)
     }
+}
+
+pub(super) fn name_of_member(member: &Member) -> String {
+    match member {
+        Member::Named(name) => name_of(name),
+        Member::Unnamed(position) => position.index.to_string(),
+    }
+}
+
+/// Whether a driver's derive passes the only field to the database as it is.
+fn is_transparent(declared: &ItemStruct) -> bool {
+    let options_of = |driver: &str| -> Vec<_> {
+        declared.attrs.iter().filter(|own| own.path().is_ident(driver)).flat_map(options).collect()
+    };
+    let says_so = |driver| options_of(driver).iter().any(|option| option[0].to_string() == "transparent");
+    (derives(declared, "Type") && says_so("sqlx"))
+        || (derives(declared, "ToSql") && says_so("postgres"))
+        || (derives(declared, "DeriveValueType") && options_of("sea_orm").is_empty())
+        || derives(declared, "DieselNewType")
 }
 
 pub(super) fn first_argument(path: &syn::Path) -> Option<&syn::Type> {

@@ -2,8 +2,9 @@
 
 use syn::{Expr, FnArg, Ident, Member, Pat, Receiver, ReceiverKind, UnOp};
 
+use super::conversions;
 use super::types::EXTRACTORS;
-use crate::queries::bindings::{ELEMENT, Id, RESULT, Type, Value};
+use crate::queries::bindings::{ELEMENT, RESULT, Type, Value};
 use crate::queries::code::scope::Scope;
 use crate::source::{last_word, name_of, ungrouped, wrapped_in};
 
@@ -35,7 +36,7 @@ impl Scope<'_> {
         };
         let of_type = self.type_of(self.function.module, written)?;
         let argument = Some((position, of_type.clone()));
-        let whole = Value { path: Vec::new(), of_type, argument, visible_in: Vec::new() };
+        let whole = Value { path: Vec::new(), of_type, argument, visible_in: Vec::new(), conversion: None };
         let mut held = match pattern {
             Some(pattern) => self.held_in(pattern, whole),
             None => vec![("self".to_owned(), whole)],
@@ -144,10 +145,16 @@ impl Scope<'_> {
                 is_written_out(path.path.get_ident()?).then(|| value.clone())
             }
             Expr::Field(field) => self.field_of(self.value_of(&field.base)?, &field.member),
-            Expr::MethodCall(call) if call.args.is_empty() => self
-                .value_of(&call.receiver)
-                .filter(|value| keeps_value(&name_of(&call.method), &value.of_type)),
-            _ => self.value_of(wrapped_in(expr, "Some")?).filter(|value| value.of_type.id().is_some()),
+            Expr::MethodCall(call) if call.args.is_empty() => {
+                conversions::after_method(self.value_of(&call.receiver)?, &name_of(&call.method))
+            }
+            Expr::Cast(cast) => {
+                conversions::cast(self.value_of(&cast.expr)?, self.type_of(self.function.module, &cast.ty)?)
+            }
+            _ => match conversions::argument_of_from(expr) {
+                Some((target, inner)) => conversions::from(self.value_of(inner)?, &target),
+                None => self.value_of(wrapped_in(expr, "Some")?).filter(|value| value.of_type.id().is_some()),
+            },
         }
     }
 }
@@ -179,15 +186,4 @@ fn is_immutable(receiver: &Receiver) -> bool {
 
 fn has_rest<'p>(patterns: impl IntoIterator<Item = &'p Pat>) -> bool {
     patterns.into_iter().any(|pattern| matches!(pattern, Pat::Rest(_)))
-}
-
-/// The program's own types may have any method with these names, so only `clone` counts for them.
-fn keeps_value(method: &str, of_type: &Type) -> bool {
-    matches!(
-        (method, of_type),
-        ("clone" | "to_owned", _)
-            | ("as_str" | "to_string", Type::Id(Id::Text))
-            | ("as_slice" | "to_vec", Type::Id(Id::Bytes))
-            | ("as_ref" | "as_deref", Type::Optional(_))
-    )
 }

@@ -59,7 +59,7 @@ impl Rows<'_> {
             if let Some(binding) = self.inserted(&rows, at)
                 && !self.may_be_replaced(&binding, &table, &column)
             {
-                let binding = binding.compared_with(self.schema, &table, &column);
+                let binding = binding.stored_in(self.schema, &table, &column);
                 inserted.insert(column, binding);
             }
         }
@@ -69,8 +69,15 @@ impl Rows<'_> {
         })) = &insert.on
         {
             // The old row has only the columns of the conflict in common with the new one.
-            let mut before = inserted.clone();
-            before.retain(|column, _| columns.iter().any(|unique| lower(unique) == *column));
+            let mut before = Bindings::new();
+            for column in columns.iter().map(lower) {
+                if let Some(binding) = inserted.get(&column) {
+                    before.insert(
+                        column.clone(),
+                        binding.clone().in_conflict_with(self.schema, &table, &column),
+                    );
+                }
+            }
             let after = self.assigned(&table, &update.assignments);
             self.store(&table, &Kind::Update(Names::new()), before, after);
         }
@@ -141,7 +148,7 @@ impl Rows<'_> {
             match (&assignment.target, self.parameters.argument(&assignment.value)) {
                 (AssignmentTarget::ColumnName(name), Some(binding)) if name.0.len() == 1 => {
                     let column = unqualified(name);
-                    let binding = binding.compared_with(self.schema, table, &column);
+                    let binding = binding.stored_in(self.schema, table, &column);
                     bindings.insert(column, binding);
                 }
                 (AssignmentTarget::ColumnName(name), _) => drop(bindings.remove(&unqualified(name))),

@@ -7,19 +7,27 @@
 //! | `selected.rs` | the bindings of the uses |
 //! | `outputs.rs` | the columns of a view whose conditions also hold for its tables |
 //! | `changed.rs` | the bindings of the changes |
-//! | `new_key.rs` | whether the function's result is the key of the new row |
+//! | `returned.rs` | which columns of a written row the function returns |
+//! | `plain.rs` | whether each row of a query depends only on the rows that it is joined from |
+//! | `rows.rs` | where the function returns the keys of those rows |
+//! | `refused.rs` | the code that is bound to a column, but is not an argument |
 
 mod changed;
-mod new_key;
 mod outputs;
 mod parameters;
+mod plain;
+mod refused;
 mod relations;
+mod returned;
+mod rows;
 mod selected;
+
+use std::collections::BTreeMap;
 
 use sqlparser::ast::{BinaryOperator, Expr, InTarget, Statement};
 
-pub(in crate::queries) use self::new_key::Returned;
 use self::parameters::Parameters;
+pub(in crate::queries) use self::returned::{Fetched, Returned};
 pub(in crate::queries) use self::selected::Links;
 use super::{Reading, conditions};
 use crate::queries::bindings::{Binding, Bindings};
@@ -30,12 +38,16 @@ use crate::source::FunctionId;
 #[derive(Clone, Default)]
 pub(in crate::queries) struct Bound {
     pub(in crate::queries) parameters: Vec<Option<Binding>>,
+    /// The code of each parameter that is not an argument, by its position.
+    pub(in crate::queries) refused: BTreeMap<usize, String>,
+    /// What the function returns of a write.
     pub(in crate::queries) returned: Option<(FunctionId, Returned)>,
+    pub(in crate::queries) rows: Option<(FunctionId, Fetched)>,
 }
 
 pub(super) fn add(parsed: &Statement, words: &[&str], bound: &Bound, schema: &Schema, reading: &mut Reading) {
     let is_view = matches!(parsed, Statement::CreateView(_));
-    if !is_view && bound.returned.is_none() && bound.parameters.iter().all(Option::is_none) {
+    if !is_view && bound.returned.is_none() && bound.rows.is_none() && bound.parameters.is_empty() {
         return;
     }
     let parameters = Parameters::of(parsed, words, &bound.parameters);
@@ -46,12 +58,33 @@ pub(super) fn add(parsed: &Statement, words: &[&str], bound: &Bound, schema: &Sc
         used.bindings = bindings;
     }
 
+    match (parsed, &bound.rows) {
+        (Statement::CreateView(view), _) => reading.deciding = plain::of_view(&view.query, reading, schema),
+        (Statement::Query(query), Some((function, fetched))) => {
+            rows::add(query, *function, fetched, schema, reading)
+        }
+        _ => {}
+    }
+
     let changes = &mut reading.statement.changes;
     changed::add(parsed, &parameters, schema, changes);
-    if let (Statement::Insert(insert), [change], Some((function, returned))) =
-        (parsed, &mut changes[..], &bound.returned)
-    {
-        new_key::add(insert, *function, returned, schema, change);
+    if let Some((function, returned)) = &bound.returned {
+        returned::add_new_key(parsed, *function, returned, schema, changes);
+        returned::add_row(parsed, *function, returned, schema, changes);
+    }
+    if let Some((function, Fetched { columns, is_final: true, .. })) = &bound.rows {
+        returned::add_row(parsed, *function, columns, schema, changes);
+    }
+    if !bound.refused.is_empty() {
+        refused::add(parsed, &parameters, &bound.refused, &mut reading.statement);
+    }
+}
+
+/// Whether the expression has one value for the whole statement.
+fn is_constant(expr: &Expr) -> bool {
+    match expr {
+        Expr::Nested(inner) | Expr::Cast { expr: inner, .. } => is_constant(inner),
+        _ => matches!(expr, Expr::Value(_)),
     }
 }
 

@@ -43,7 +43,7 @@ impl<'a> Parameters<'a> {
         }
     }
 
-    fn position_of(&self, value: &ValueWithSpan) -> Option<usize> {
+    pub(super) fn position_of(&self, value: &ValueWithSpan) -> Option<usize> {
         let Value::Placeholder(name) = &value.value else { return None };
         match name.strip_prefix(['?', '$'])? {
             "" => self.unnumbered.iter().position(|start| *start == value.span.start),
@@ -57,7 +57,7 @@ fn keeps(target: &DataType, id: Option<Id>) -> bool {
     use DataType::{BigInt, Bytea, Int, Int4, Int8, Integer, Text, Uuid};
     matches!(
         (target, id),
-        (BigInt(_) | Int(_) | Int4(_) | Int8(_) | Integer(_), Some(Id::Integer))
+        (BigInt(_) | Int(_) | Int4(_) | Int8(_) | Integer(_), Some(Id::Integer(_)))
             | (Text, Some(Id::Text))
             | (Bytea, Some(Id::Bytes))
             | (Uuid, Some(Id::Uuid))

@@ -9,7 +9,7 @@ use super::parameters::Parameters;
 use super::relations::{Place, Relation, place_around, place_in};
 use super::{equalities, outputs};
 use crate::queries::bindings::{Binding, Bindings};
-use crate::queries::effects::Use;
+use crate::queries::effects::{Names, Use};
 use crate::queries::sql::conditions::{self, Column, Restricts};
 use crate::queries::sql::{Reading, unqualified};
 use crate::schema::Schema;
@@ -58,6 +58,63 @@ impl Links {
                 binding = binding.compared_with(schema, table, &place.column);
             }
             all[place.of_use].insert(place.column.clone(), binding);
+        }
+        all
+    }
+
+    /// For a view: the returned columns of each use, if `outer` has those of the view itself.
+    pub(in crate::queries) fn follow_outputs(
+        &self,
+        uses: &[Use],
+        outer: &Bindings,
+        schema: &Schema,
+    ) -> Vec<Bindings> {
+        let returned = self.0.iter().filter_map(|(place, origin)| match origin {
+            Origin::Output(name) => Some((place.clone(), outer.get(name)?.clone())),
+            Origin::Parameter(_) | Origin::Column(_) => None,
+        });
+        self.follow_joins(uses, returned.collect(), schema)
+    }
+
+    /// For a view: the columns of one use behind these outputs. `None` if an output is computed.
+    pub(in crate::queries) fn behind_outputs(&self, names: &Names, of_use: usize) -> Option<Names> {
+        let mut columns = Names::new();
+        for name in names {
+            let (place, _) =
+                self.0.iter().find(|(_, origin)| matches!(origin, Origin::Output(own) if own == name))?;
+            columns.extend((place.of_use == of_use).then(|| place.column.clone()));
+        }
+        Some(columns)
+    }
+
+    /// The returned columns of each use, including those that a join makes equal to a returned one.
+    pub(super) fn follow_joins(
+        &self,
+        uses: &[Use],
+        returned: Vec<(Place, Binding)>,
+        schema: &Schema,
+    ) -> Vec<Bindings> {
+        let compared = |binding: &Binding, place: &Place| {
+            let table = &uses[place.of_use].table;
+            // The table behind a view decides how the column compares.
+            if schema.views.contains_key(table) {
+                binding.clone()
+            } else {
+                binding.clone().compared_with(schema, table, &place.column)
+            }
+        };
+        let mut own = vec![Bindings::new(); uses.len()];
+        for (place, binding) in returned {
+            own[place.of_use].insert(place.column.clone(), compared(&binding, &place));
+        }
+        let mut all = own.clone();
+        for (place, origin) in &self.0 {
+            if let Origin::Column(other) = origin
+                && let Some(binding) = own[other.of_use].get(&other.column)
+            {
+                let binding = binding.clone().compared_with(schema, &uses[other.of_use].table, &other.column);
+                all[place.of_use].entry(place.column.clone()).or_insert_with(|| compared(&binding, place));
+            }
         }
         all
     }

@@ -1,0 +1,267 @@
+//! Traces a function's result back to the one call whose rows it returns.
+//!
+//! The trace follows only what cannot drop a row, or hide an error that a row has caused. Only statements at
+//! the top of the body count, because they run exactly once.
+
+use syn::{Expr, ExprMethodCall, ExprStruct, FnArg, GenericArgument, Ident, Pat, Stmt};
+
+use super::last_writes::{is_last, leaves_early};
+use super::returned::{declaration_of, is_fixed, success_type};
+use super::types::{first_argument, name_of_member};
+use super::{start_of, without_errors};
+use crate::queries::bindings::{ELEMENT, RESULT, Type, Value};
+use crate::queries::code::scope::Scope;
+use crate::queries::outcome::Outcome;
+use crate::source::{last_word, name_of, ungrouped, words, wrapped_in};
+
+/// The methods that turn a missing row into `None`, an error or a panic.
+const ABSENCE_ADAPTERS: [&str; 5] = ["expect", "ok_or", "ok_or_else", "optional", "unwrap"];
+
+/// The outcome, and the call itself.
+pub(in crate::queries::code) fn outcome_of<'a>(scope: &Scope<'a>) -> Option<(Outcome, &'a Expr)> {
+    let statements = &scope.function.body.stmts[..];
+    let Some(Stmt::Expr(tail, None)) = statements.last() else { return None };
+    let shape = Shape::of(scope)?;
+    let mut trace = Trace { scope, statements, at: statements.len() - 1, shape, mapped: None, written: None };
+    let call = trace.follow(tail)?;
+    trace.finish(call)
+}
+
+/// What a function's signature says about its rows.
+struct Shape {
+    row: Value,
+    is_fallible: bool,
+    is_optional: bool,
+}
+
+impl Shape {
+    fn of(scope: &Scope) -> Option<Self> {
+        let signature = scope.function.signature.as_ref()?;
+        let syn::ReturnType::Type(_, whole) = &signature.output else { return None };
+        let success = success_type(scope);
+        let inside_option = match success.unwrap_or(whole) {
+            syn::Type::Path(named) if last_word(&named.path) == "Option" => first_argument(&named.path),
+            _ => None,
+        };
+        let written = inside_option.or(success).unwrap_or(whole);
+        let mut row = Value::result(scope.type_of(scope.function.module, written)?);
+        if let Type::List(element) = row.of_type {
+            // A set drops rows.
+            if !matches!(written, syn::Type::Path(named) if last_word(&named.path) == "Vec") {
+                return None;
+            }
+            row.of_type = *element;
+            row.path.push(ELEMENT.to_owned());
+        }
+        // In an attribute, the name may then mean the argument.
+        let has_namesake = scope.variables.iter().any(|argument| argument.name == RESULT);
+        (!has_namesake).then(|| Self {
+            row,
+            is_fallible: success.is_some(),
+            is_optional: inside_option.is_some(),
+        })
+    }
+}
+
+struct Trace<'a, 'b> {
+    scope: &'b Scope<'a>,
+    statements: &'a [Stmt],
+    /// The index of the statement with the current expression.
+    at: usize,
+    shape: Shape,
+    /// The fields of a row that the function has moved into its own type.
+    mapped: Option<Vec<(String, Value)>>,
+    /// The type that the code gives the rows before it maps them.
+    written: Option<Type>,
+}
+
+impl<'a> Trace<'a, '_> {
+    fn follow(&mut self, expr: &'a Expr) -> Option<&'a Expr> {
+        let expr = without_errors(expr);
+        if let Some(inner) = wrapped_in(expr, "Ok").or_else(|| wrapped_in(expr, "Some")) {
+            return self.follow(inner);
+        }
+        match expr {
+            Expr::Path(path) => self.follow_variable(path.path.get_ident()?),
+            Expr::Field(field) if self.mapped.is_none() && !self.shape.row.is_in_list() => {
+                self.mapped = Some(vec![(name_of_member(&field.member), self.shape.row.clone())]);
+                self.follow(&field.base)
+            }
+            Expr::Struct(literal) if !self.shape.row.is_in_list() => {
+                let variable = literal.fields.iter().find_map(|field| Some(field_in(&field.expr)?.0))?;
+                self.map(literal, variable)?;
+                self.follow_variable(variable)
+            }
+            Expr::MethodCall(call) => match &*name_of(&call.method) {
+                name if ABSENCE_ADAPTERS.contains(&name) => self.follow(&call.receiver),
+                "collect" if self.shape.row.is_in_list() => self.follow_iterator(&call.receiver),
+                "map" if !self.shape.row.is_in_list() => {
+                    self.map_with(call.args.first()?)?;
+                    self.follow(&call.receiver)
+                }
+                _ => Some(expr),
+            },
+            Expr::Call(_) => Some(expr),
+            _ => None,
+        }
+    }
+
+    fn follow_iterator(&mut self, iterator: &'a Expr) -> Option<&'a Expr> {
+        let map = call_of(iterator, "map")?;
+        let rows = call_of(&map.receiver, "into_iter").or_else(|| call_of(&map.receiver, "iter"))?;
+        self.map_with(map.args.first()?)?;
+        self.follow(&rows.receiver)
+    }
+
+    fn follow_variable(&mut self, name: &Ident) -> Option<&'a Expr> {
+        self.at = declaration_of(self.statements, name, self.at)?;
+        let Stmt::Local(syn::Local { attrs, pat, init: Some(init), .. }) = &self.statements[self.at] else {
+            return None;
+        };
+        let is_conditional = attrs.iter().any(|attribute| attribute.path().is_ident("cfg"));
+        if is_conditional || init.diverge.is_some() || !is_fixed(self.untyped(pat), name) {
+            return None;
+        }
+        self.follow(&init.expr)
+    }
+
+    /// Notes the type in a pattern.
+    fn untyped<'p>(&mut self, pattern: &'p Pat) -> &'p Pat {
+        let Pat::Type(typed) = pattern else { return pattern };
+        self.note_type(&typed.ty);
+        &typed.pat
+    }
+
+    fn note_type(&mut self, mut written: &syn::Type) {
+        while let syn::Type::Path(named) = written
+            && matches!(&*last_word(&named.path), "Option" | "Result" | "Vec")
+            && let Some(inner) = first_argument(&named.path)
+        {
+            written = inner;
+        }
+        if let (Some(_), Some(row @ (Type::Struct(..) | Type::Tuple(_)))) =
+            (&self.mapped, self.scope.type_of(self.scope.function.module, written))
+        {
+            self.written = Some(row);
+        }
+    }
+
+    /// For the argument of a `map`: a closure or one of the program's functions, with only a struct in it.
+    fn map_with(&mut self, mapper: &Expr) -> Option<()> {
+        match ungrouped(mapper) {
+            Expr::Closure(closure) => {
+                let input = closure.inputs.first()?;
+                let Pat::Ident(row) = (if let Pat::Type(typed) = input { &*typed.pat } else { input }) else {
+                    return None;
+                };
+                if let Some((_, field)) = field_in(&closure.body).filter(|(name, _)| **name == row.ident) {
+                    self.mapped.replace(vec![(field, self.shape.row.clone())]).is_none().then_some(())?;
+                } else {
+                    self.map(only_literal(&closure.body)?, &row.ident)?;
+                }
+                is_fixed(self.untyped(input), &row.ident).then_some(())
+            }
+            Expr::Path(path) => {
+                let [id] = self.scope.functions_at(&words(&path.path), Some(1))[..] else { return None };
+                let mapper = self.scope.index.function(id);
+                let (Some(FnArg::Typed(input)), [Stmt::Expr(body, None)]) =
+                    (mapper.signature.as_ref()?.inputs.first(), &mapper.body.stmts[..])
+                else {
+                    return None;
+                };
+                let Pat::Ident(row) = &*input.pat else { return None };
+                self.map(only_literal(body)?, &row.ident)?;
+                self.written = self.scope.type_of(mapper.module, &input.ty);
+                is_fixed(&input.pat, &row.ident).then_some(())
+            }
+            _ => None,
+        }
+    }
+
+    /// Notes the fields of the literal that come from fields of `row`. A second mapping is not followed.
+    fn map(&mut self, literal: &ExprStruct, row: &Ident) -> Option<()> {
+        let mut fields = Vec::new();
+        for field in &literal.fields {
+            if let Some((variable, name)) = field_in(&field.expr)
+                && variable == row
+                && field.attrs.is_empty()
+            {
+                fields.extend(
+                    self.scope.field_of(self.shape.row.clone(), &field.member).map(|own| (name, own)),
+                );
+            }
+        }
+        self.mapped.replace(fields).is_none().then_some(())
+    }
+
+    fn finish(mut self, call: &'a Expr) -> Option<(Outcome, &'a Expr)> {
+        let (name, arguments) = match call {
+            Expr::MethodCall(call) => {
+                (&call.method, [&*call.receiver].into_iter().chain(&call.args).collect())
+            }
+            Expr::Call(call) => (&path_of(&call.func)?.segments.last()?.ident, Vec::from_iter(&call.args)),
+            _ => return None,
+        };
+        if leaves_early(&self.statements[self.at..], self.shape.is_fallible) {
+            return None;
+        }
+        if let Some(written) = type_argument_of(call) {
+            self.note_type(written);
+        }
+        let Shape { row, is_fallible, is_optional } = self.shape;
+        let is_list = row.is_in_list();
+        let is_final =
+            is_fallible && !is_optional && !is_list && is_last(self.statements, self.at, &arguments);
+        let (row_type, fields, row) = match self.mapped {
+            Some(fields) => (self.written.unwrap_or(Type::Other), fields, None),
+            None => (row.of_type.clone(), self.scope.fields_of(&row), Some(row)),
+        };
+        Some((
+            Outcome { at: name.span().start(), callee: None, row_type, row, fields, is_list, is_final },
+            call,
+        ))
+    }
+}
+
+fn call_of<'e>(expr: &'e Expr, method: &str) -> Option<&'e ExprMethodCall> {
+    match ungrouped(expr) {
+        Expr::MethodCall(call) if call.method == method => Some(call),
+        _ => None,
+    }
+}
+
+fn path_of(expr: &Expr) -> Option<&syn::Path> {
+    if let Expr::Path(path) = expr { Some(&path.path) } else { None }
+}
+
+fn only_literal(body: &Expr) -> Option<&ExprStruct> {
+    match ungrouped(body) {
+        Expr::Struct(literal) => Some(literal),
+        Expr::Block(block) => match &block.block.stmts[..] {
+            [Stmt::Expr(only, None)] => only_literal(only),
+            _ => None,
+        },
+        _ => None,
+    }
+}
+
+/// `row` and `id` for `row.id` and `row.id.clone()`.
+fn field_in(expr: &Expr) -> Option<(&Ident, String)> {
+    let expr = call_of(expr, "clone").map_or(expr, |copy| &copy.receiver);
+    let Expr::Field(field) = ungrouped(expr) else { return None };
+    Some((path_of(&field.base)?.get_ident()?, name_of_member(&field.member)))
+}
+
+/// `Post` for `load::<Post>(..)`, and for `query_as::<_, Post>(..).fetch_all(..)`.
+fn type_argument_of(call: &Expr) -> Option<&syn::Type> {
+    let Expr::MethodCall(call) = call else { return None };
+    let list = match (&call.turbofish, start_of(&call.receiver)) {
+        (Some(list), _) => list,
+        (None, Expr::Call(start)) => match &path_of(&start.func)?.segments.last()?.arguments {
+            syn::PathArguments::AngleBracketed(list) => list,
+            _ => return None,
+        },
+        (None, _) => return None,
+    };
+    if let GenericArgument::Type(row) = list.args.last()? { Some(row) } else { None }
+}
