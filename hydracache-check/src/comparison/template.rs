@@ -33,11 +33,18 @@ impl<'a> Template<'a> {
 
     /// The variable in the placeholder, and then its fields.
     pub(super) fn path(self) -> impl Iterator<Item = &'a str> {
-        self.placeholder.split('.').map(|name| name.trim().trim_start_matches("r#"))
+        let path = self.placeholder.split_once(" as ").map_or(self.placeholder, |(path, _)| path);
+        path.split('.').map(|name| name.trim().trim_start_matches("r#"))
     }
 
     pub(super) fn refers_to(self, value: &Value) -> bool {
-        self.path().eq(&value.path)
+        let cast = self.placeholder.split_once(" as ").map(|(_, target)| target.trim());
+        self.path().eq(&value.path) && cast == value.cast()
+    }
+
+    /// Whether a read with this tag takes the id from its value.
+    pub(super) fn is_from_value_of(self, read: &Function) -> bool {
+        self.path().next() == Some(RESULT) && !Self { placeholder: RESULT, ..self }.is_argument_of(read)
     }
 
     pub(super) fn is_result(self) -> bool {

@@ -1,36 +1,70 @@
 //! Chooses the tags that the fix mode writes, for a read that has no tags by hand.
 
-use super::Gap;
+use std::collections::BTreeSet;
+
 use super::ids::Selection;
+use super::{Gap, rows};
 use crate::program::{Program, Read, rows_tag};
+use crate::queries::bindings::Value;
 use crate::queries::effects::Use;
 
 /// The tags that make a write invalidate one use of a table.
 pub(super) struct Link {
     pub(super) of_write: Vec<String>,
-    pub(super) of_read: String,
-    /// A further tag for the read, which the write invalidates if it ends without its result.
-    pub(super) for_lost_id: Option<String>,
+    pub(super) of_read: Vec<String>,
 }
 
 impl Link {
-    pub(super) fn coarse(tag: String) -> Self {
-        Self { of_write: vec![tag.clone()], of_read: tag, for_lost_id: None }
+    pub(super) fn coarse(tag: &str) -> Self {
+        Self { of_write: vec![tag.to_owned()], of_read: vec![tag.to_owned()] }
+    }
+
+    /// A write that ends without its result invalidates `posts.id:?`, so the read gets that too.
+    pub(super) fn exact(name: &str, of_read: &Value, of_write: &BTreeSet<Value>) -> Self {
+        let tag = |id: &Value| format!("{name}:{{{}}}", id.placeholder());
+        let for_lost_id = of_write.iter().any(Value::is_result).then(|| format!("{name}:?"));
+        Self {
+            of_write: of_write.iter().map(tag).collect(),
+            of_read: for_lost_id.into_iter().chain([tag(of_read)]).collect(),
+        }
     }
 }
 
-pub(super) fn tags_for<'a>(program: &Program<'a>, gap: &Gap, used: &'a Use) -> Link {
-    let Some(selection) = Selection::best_of(program, gap.concern.read, used) else {
-        return Link::coarse(rows_tag(&used.table));
+/// How a gap is closed for one use.
+pub(super) struct Choice {
+    /// The tag that reloads all entries.
+    pub(super) coarse: String,
+    pub(super) exact: Option<Link>,
+    /// Whether `exact` has the tags of the read's rows.
+    pub(super) is_by_rows: bool,
+}
+
+pub(super) fn tags_for<'a>(program: &Program<'a>, gap: &Gap, used: &'a Use) -> Choice {
+    let read = gap.concern.read;
+    let change = &gap.concern.change;
+    let selection = Selection::best_of(program, read, used);
+    let coarse = selection.as_ref().map_or_else(|| rows_tag(&used.table), Selection::coarse_tag);
+    // The tag then goes to some other function, which has other arguments.
+    if gap.obstacle.is_some() {
+        return Choice { coarse, exact: None, is_by_rows: false };
+    }
+    let ids = selection.as_ref().and_then(|selection| selection.ids_in(program, gap.responsible, change));
+    // An id from an argument is the cheapest. One from the result is lost with each error.
+    let by_rows = match &ids {
+        Some(ids) if !ids.iter().any(Value::is_result) => None,
+        _ => rows::link(program, read, used, gap.responsible, change),
     };
-    match selection.ids_in(program, gap.responsible, &gap.concern.change) {
-        // With an obstacle, the tag goes to some other function, which has other arguments.
-        Some(ids) if gap.obstacle.is_none() => Link {
-            of_write: ids.iter().map(|id| selection.tag_for(id)).collect(),
-            of_read: selection.tag_for(&selection.argument),
-            for_lost_id: selection.tag_for_lost_id(program, gap.concern.read, &ids),
-        },
-        _ => Link::coarse(selection.coarse_tag()),
+    match (selection, ids, by_rows) {
+        (_, ids, Some(link)) if ids.is_none() || !link.row_ids.iter().any(Value::is_result) => {
+            Choice { coarse, exact: Some(link.tags), is_by_rows: true }
+        }
+        (Some(selection), Some(ids), _) => {
+            let for_lost_id = selection.tag_for_lost_id(program, read, change, &ids);
+            let of_read = for_lost_id.into_iter().chain([selection.tag_for(&selection.argument)]).collect();
+            let of_write = ids.iter().map(|id| selection.tag_for(id)).collect();
+            Choice { coarse, exact: Some(Link { of_write, of_read }), is_by_rows: false }
+        }
+        _ => Choice { coarse, exact: None, is_by_rows: false },
     }
 }
 

@@ -8,6 +8,7 @@ use super::Choice;
 use crate::comparison::ids::Selection;
 use crate::comparison::template::Template;
 use crate::comparison::wrong_ids::id_column;
+use crate::comparison::{Gap, rows};
 use crate::queries::bindings::{Binding, Value};
 use crate::queries::effects::{ALL, Kind, Use};
 
@@ -28,6 +29,9 @@ impl Choice<'_> {
         if let Some(tags) = self.corrected_tags() {
             return Some(tags);
         }
+        if let Some(tags) = self.tags_of_returned_rows() {
+            return Some(tags);
+        }
         // A list with a limit also depends on rows that it does not contain, so its own tag is the safer one.
         if self.read.links.is_list() {
             self.tags_of_arguments().or_else(|| self.tags_of_row())
@@ -43,6 +47,23 @@ impl Choice<'_> {
             return None;
         }
         wrong.iter().map(|other| Some(Template::of(&other.tag)?.with(&other.bound))).collect()
+    }
+
+    /// The read's tag from its rows, if that alone covers the change.
+    fn tags_of_returned_rows(&self) -> Option<Vec<String>> {
+        let Gap { concern, responsible, obstacle: None, .. } = self.gap else { return None };
+        let mut tags = Vec::new();
+        for used in &concern.uses {
+            let (_, key) = rows::key_of(self.program, concern.read, used)?;
+            let link = rows::link(self.program, concern.read, used, *responsible, &concern.change)?;
+            let mut templates = self.tags.iter().filter_map(|tag| Template::of(tag));
+            let template = templates.find(|template| template.refers_to(&key))?;
+            if link.tags.of_read.len() > 1 {
+                return None;
+            }
+            tags.extend(link.row_ids.iter().map(|id| template.with(&id.placeholder())));
+        }
+        Some(tags)
     }
 
     /// `user:{id}`, if the read contains the row or depends on any row.
@@ -74,7 +95,9 @@ impl Choice<'_> {
         let mut tags = Vec::new();
         for used in &self.gap.concern.uses {
             let selections = Selection::all_of(self.program, self.gap.concern.read, used);
-            let mut templates = self.tags.iter().filter_map(|tag| Template::of(tag));
+            let function = &self.program.source.functions[self.id];
+            let templates = self.tags.iter().filter_map(|tag| Template::of(tag));
+            let mut templates = templates.filter(|template| !template.is_from_value_of(function));
             let (template, column, selection) = templates.find_map(|template| {
                 match selections.iter().find(|selection| template.refers_to(&selection.argument)) {
                     Some(selection) => Some((template, selection.column, Some(selection))),

@@ -35,7 +35,7 @@ pub(crate) fn fixes(program: &Program, gap: &Gap) -> Vec<Fix> {
         gap,
         id,
         read,
-        tags: read.links.tags().into_iter().flatten().collect(),
+        tags: read.declared_tags().flatten().collect(),
         table: &gap.concern.change.table,
         row: gap.concern.row_for(read),
     };
@@ -48,7 +48,7 @@ struct Choice<'a> {
     /// The function that owns the stale entries.
     id: FunctionId,
     read: &'a Read<'a>,
-    tags: Vec<&'static str>,
+    tags: Vec<&'a str>,
     table: &'a str,
     row: Row,
 }

@@ -1,0 +1,93 @@
+//! The tags of the rows that a read returns, such as `posts.id:{result.*.id}`. They serve a write that knows
+//! the key of its row, but not the column that the read selects by.
+
+use std::collections::BTreeSet;
+
+use super::ids::{Claim, Column, Selection, is_plain_name};
+use super::written::Link;
+use crate::program::{Program, column_tag};
+use crate::queries::bindings::Value;
+use crate::queries::effects::{Change, Kind, ReturnedRows, Use, overlap};
+use crate::source::FunctionId;
+use crate::source::options::{is_named, options};
+
+pub(super) struct RowLink {
+    pub(super) tags: Link,
+    /// The keys of the changed rows.
+    pub(super) row_ids: BTreeSet<Value>,
+}
+
+/// What a change can do to a result, apart from changing or removing the rows that it contains.
+#[derive(PartialEq, Eq)]
+enum Reach {
+    Nothing,
+    /// The changed row may enter it.
+    ChangedRow,
+    /// Any row may enter it.
+    AnyRow,
+}
+
+/// `None` if the tags of the rows do not cover the change, as `write` knows it.
+pub(super) fn link<'a>(
+    program: &Program<'a>,
+    read: FunctionId,
+    used: &'a Use,
+    write: FunctionId,
+    change: &Change,
+) -> Option<RowLink> {
+    let reach = reach_of(change, used.rows.as_ref()?);
+    let (name, key) = key_of(program, read, used).filter(|_| reach != Reach::AnyRow)?;
+    let row_ids = Column { program, write, change, name, like: &key }.old_ids()?;
+    let mut tags = Link::exact(&column_tag(&used.table, name), &key, &row_ids);
+    if reach == Reach::ChangedRow {
+        let selection = Selection::best_of(program, read, used)?;
+        let column = Column { program, write, change, name: selection.column, like: &selection.argument };
+        let entering = Link::exact(&selection.coarse_tag(), &selection.argument, &column.new_ids()?);
+        tags.of_read.extend(entering.of_read);
+        tags.of_write.extend(entering.of_write);
+    }
+    Some(RowLink { tags, row_ids })
+}
+
+/// The table's key, and where the read's value has it.
+pub(super) fn key_of<'a>(program: &Program<'a>, read: FunctionId, used: &Use) -> Option<(&'a str, Value)> {
+    let [name] = &program.schema.tables.get(&used.table)?.key[..] else { return None };
+    let binding = used.rows.as_ref()?.columns.get(name)?;
+    // The entries of a bulk read are parts of its result.
+    let attribute = program.source.attribute(&program.source.functions[read], "cached")?;
+    let is_bulk = options(attribute).iter().any(|option| is_named(option, "bulk"));
+    if is_bulk || program.owner_of_entries(read) != read || !is_plain_name(name) {
+        return None;
+    }
+    Some((name, program.row_key_in(read, binding)?))
+}
+
+fn reach_of(change: &Change, rows: &ReturnedRows) -> Reach {
+    match &change.kind {
+        Kind::Update(set) if !overlap(set, &rows.deciding) => Reach::Nothing,
+        // The rows after it move up.
+        Kind::Update(_) | Kind::Delete if rows.is_page => Reach::AnyRow,
+        Kind::Update(_) => Reach::ChangedRow,
+        Kind::Delete => Reach::Nothing,
+        Kind::Insert => Reach::AnyRow,
+    }
+}
+
+impl Claim<'_, '_> {
+    /// For a tag by hand: whether the read has it only from the rows in its value, although the change may
+    /// bring in another row.
+    pub(super) fn misses_new_rows(&self, may_add_row: bool) -> bool {
+        let read = &self.program.reads[&self.owner()];
+        let function = &self.program.source.functions[self.owner()];
+        let name = self.tag.before.trim_end_matches(':');
+        let of_read = self.tags_of_read();
+        let has_other_way = read.links.contains_rows_of(name)
+            || read.tags().contains(&Some(&format!("{}*", self.tag.before)))
+            || of_read.iter().any(|tag| !tag.is_from_value_of(function));
+        let reaches_further = match &self.used.rows {
+            Some(rows) => reach_of(self.change, rows) != Reach::Nothing,
+            None => may_add_row,
+        };
+        !of_read.is_empty() && !has_other_way && reaches_further
+    }
+}
