@@ -59,6 +59,11 @@ pub(crate) fn is_loop(option: &[TokenTree]) -> bool {
     matches!(option.first(), Some(TokenTree::Ident(word)) if word == "for")
 }
 
+/// For an option of a read.
+pub(crate) fn has_tags(option: &[TokenTree]) -> bool {
+    is_named(option, "tags") || is_loop(option)
+}
+
 pub(crate) fn is_at_commit(option: &[TokenTree]) -> bool {
     is_named(option, "at") && matches!(option.get(2), Some(TokenTree::Ident(word)) if word == "commit")
 }
