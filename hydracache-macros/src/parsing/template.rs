@@ -4,6 +4,7 @@ use proc_macro2::{Ident, Span, TokenStream, TokenTree};
 use quote::ToTokens;
 use syn::{Expr, LitStr, Member};
 
+use super::fragments::is_punct;
 use crate::diagnostics::respanned;
 
 /// A part of a template.
@@ -17,6 +18,26 @@ pub(crate) enum Piece {
 
 /// Splits a template into its pieces. Errors point to the placeholder where the compiler supports that.
 pub(crate) fn parse(literal: &LitStr) -> syn::Result<Vec<Piece>> {
+    pieces(literal, Casts::Refused)
+}
+
+/// The same for a tag in a list, whose placeholders may be casts such as `{id as i64}`.
+pub(crate) fn parse_tag(literal: &LitStr) -> syn::Result<Vec<Piece>> {
+    pieces(literal, Casts::Allowed)
+}
+
+/// A key has no casts, because two arguments could then share an entry. A closure has none, because a string
+/// with a cast has always been plain text there.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Casts {
+    Allowed,
+    Refused,
+}
+
+const INTEGERS: [&str; 12] =
+    ["u8", "u16", "u32", "u64", "u128", "usize", "i8", "i16", "i32", "i64", "i128", "isize"];
+
+fn pieces(literal: &LitStr, casts: Casts) -> syn::Result<Vec<Piece>> {
     let text = literal.value();
     let mut pieces = Vec::new();
     let mut plain = String::new();
@@ -38,7 +59,7 @@ pub(crate) fn parse(literal: &LitStr) -> syn::Result<Vec<Piece>> {
                 if !plain.is_empty() {
                     pieces.push(Piece::Text(std::mem::take(&mut plain)));
                 }
-                pieces.push(Piece::Value(placeholder(inside, span_inside(literal, at, length))?));
+                pieces.push(Piece::Value(placeholder(inside, span_inside(literal, at, length), casts)?));
                 while rest.next_if(|&(next, _)| next <= at + 1 + length).is_some() {}
             }
             '}' => {
@@ -67,7 +88,7 @@ fn span_inside(literal: &LitStr, at: usize, length: usize) -> Span {
     has_no_escapes.then(|| token.subspan(inside)).flatten().unwrap_or_else(|| literal.span())
 }
 
-fn placeholder(inside: &str, span: Span) -> syn::Result<Expr> {
+fn placeholder(inside: &str, span: Span, casts: Casts) -> syn::Result<Expr> {
     if inside.trim().is_empty() {
         return Err(syn::Error::new(span, "this placeholder is empty: name an argument, as in `{id}`"));
     }
@@ -75,24 +96,35 @@ fn placeholder(inside: &str, span: Span) -> syn::Result<Expr> {
         let tokens = respanned(tokens, &|_| span);
         syn::parse2::<Expr>(tokens.clone()).or_else(|_| syn::parse2(with_raw_keywords(tokens))).ok()
     };
-    inside.parse().ok().and_then(parse).filter(is_simple).ok_or_else(|| {
-        let message = format!(
-            "`{{{inside}}}` is not a valid placeholder: use an argument, a field, or a method without arguments, as in \
-             `{{id}}`, `{{user.id}}` or `{{name.len()}}`"
-        );
-        syn::Error::new(span, message)
-    })
+    let fix = match inside.parse().ok().and_then(parse) {
+        Some(expr) if is_simple(&expr) => return Ok(expr),
+        Some(Expr::Cast(cast)) if casts == Casts::Allowed && is_simple(&cast.expr) => {
+            if INTEGERS.contains(&cast.ty.to_token_stream().to_string().as_str()) {
+                return Ok(Expr::Cast(cast));
+            }
+            "remove the cast, or cast to a primitive integer type, as in `{id as i64}`"
+        }
+        _ => {
+            "use an argument, a field, or a method without arguments, as in `{id}`, `{user.id}` or `{name.len()}`"
+        }
+    };
+    Err(syn::Error::new(span, format!("`{{{inside}}}` is not a valid placeholder: {fix}")))
 }
 
 /// Lets keywords name arguments: `{type}` means `r#type`, as in `format!`.
 fn with_raw_keywords(tokens: TokenStream) -> TokenStream {
-    let raw = |token| match token {
-        TokenTree::Ident(ident) if is_keyword(&ident) => {
-            TokenTree::Ident(Ident::new_raw(&ident.to_string(), ident.span()))
-        }
-        other => other,
-    };
-    tokens.into_iter().map(raw).collect()
+    let mut all: Vec<TokenTree> = Vec::new();
+    for token in tokens {
+        // A name comes first or after a dot. Elsewhere, `as` begins a cast.
+        let is_name = all.last().is_none_or(|before| is_punct(before, '.'));
+        all.push(match token {
+            TokenTree::Ident(ident) if is_name && is_keyword(&ident) => {
+                TokenTree::Ident(Ident::new_raw(&ident.to_string(), ident.span()))
+            }
+            other => other,
+        });
+    }
+    all.into_iter().collect()
 }
 
 /// Whether an identifier is a keyword that can be written as `r#keyword`.
@@ -135,6 +167,17 @@ mod tests {
         assert_eq!(shown("ключ:{id}:конец").unwrap(), "ключ:<id>:конец");
         assert_eq!(shown("{type}:{match.len()}").unwrap(), "<r#type>:<r#match . len ()>");
         assert_eq!(shown("").unwrap(), "");
+    }
+
+    #[test]
+    fn only_a_tag_has_casts_and_only_to_integers() {
+        let literal = |template| LitStr::new(template, Span::call_site());
+        for cast in ["{id as i64}", "{form.id.0 as u8}", "{type as i32}", "{row.as as i32}"] {
+            assert!(parse_tag(&literal(cast)).is_ok() && parse(&literal(cast)).is_err(), "{cast}");
+        }
+        for wrong in ["{id as f64}", "{id as Id}", "{id as u8 as i64}", "{(id + 1) as i64}"] {
+            assert!(parse_tag(&literal(wrong)).is_err(), "`{wrong}` was accepted");
+        }
     }
 
     #[test]

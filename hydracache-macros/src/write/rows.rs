@@ -1,17 +1,18 @@
 //! A loop in `#[invalidates]`, for a write of many rows: `for user in users { get_user(user.id) }`.
 
-use proc_macro2::{TokenStream, TokenTree};
-use quote::{quote, quote_spanned};
+use proc_macro2::TokenStream;
+use quote::quote;
 use syn::parse::ParseStream;
-use syn::{Expr, Pat, Token, braced};
+use syn::{Expr, Pat, Token};
 
 use super::entries::{is_all_next, read_target};
 use super::is_option_next;
 use super::tags::{Scope, Tag, read_tags};
 use crate::cached::signature::{Signature, bound_names};
 use crate::diagnostics::{Errors, spelled};
+use crate::parsing::loops::{Loop, NESTED_LOOP};
 use crate::parsing::options::{Accepted, Given, read_list};
-use crate::parsing::target::{Target, mentions_result, result_name};
+use crate::parsing::target::{Target, mentions_result};
 
 const EXAMPLE: &str = "`for user in users { get_user(user.id) }`";
 
@@ -40,17 +41,12 @@ impl Rows {
         errors: &mut Errors,
     ) -> syn::Result<Self> {
         let start = input.span();
-        let (pattern, list, body) = read_parts(input).map_err(|_| {
-            syn::Error::new(start, format!("this loop is not complete: write it as in {EXAMPLE}"))
-        })?;
+        let Loop { pattern, list, body } = Loop::read(input, EXAMPLE, errors)?;
         if body.is_empty() {
             errors
                 .at(start, format!("this loop invalidates nothing: add an entry or `tags`, as in {EXAMPLE}"));
         }
         let variables = bound_names(&pattern);
-        if let Some(name) = variables.iter().find(|name| **name == result_name()) {
-            errors.on(name, "`result` is the returned value: give this variable another name");
-        }
         let mut rows = Self { pattern, list, targets: Vec::new(), tags: Vec::new() };
         rows.read_body(body, Scope { signature, variables: &variables }, errors);
         Ok(rows)
@@ -58,7 +54,7 @@ impl Rows {
 
     fn read_body(&mut self, body: TokenStream, scope: Scope<'_>, errors: &mut Errors) {
         let mut given = Given::default();
-        read_list(with_commas(body), &ACCEPTED, errors, |input, errors| {
+        read_list(body, &ACCEPTED, errors, |input, errors| {
             if is_option_next(&ACCEPTED, input) {
                 let option = given.read_name(&ACCEPTED, input, errors)?;
                 option.read_equals(input)?;
@@ -66,7 +62,7 @@ impl Rows {
             } else if is_all_next(input) {
                 return Err(input.error("`all` is the same for each row: move it out of the loop"));
             } else if input.peek(Token![for]) {
-                return Err(input.error("loops cannot be nested: make one list of the rows with `flat_map`"));
+                return Err(input.error(NESTED_LOOP));
             } else {
                 self.targets.push(read_target(input)?);
             }
@@ -92,23 +88,4 @@ impl Rows {
         let (pattern, list) = (&self.pattern, &self.list);
         quote!(for #pattern in #list { #statements })
     }
-}
-
-fn read_parts(input: ParseStream<'_>) -> syn::Result<(Pat, Expr, TokenStream)> {
-    input.parse::<Token![for]>()?;
-    let pattern = Pat::parse_multi(input)?;
-    input.parse::<Token![in]>()?;
-    let list = Expr::parse_without_eager_brace(input)?;
-    let body;
-    braced!(body in input);
-    Ok((pattern, list, body.parse()?))
-}
-
-/// The body looks like a block, so a `;` separates its parts too.
-fn with_commas(body: TokenStream) -> TokenStream {
-    let one = |token| match token {
-        TokenTree::Punct(punct) if punct.as_char() == ';' => quote_spanned!(punct.span()=> ,),
-        other => other.into(),
-    };
-    body.into_iter().map(one).collect()
 }

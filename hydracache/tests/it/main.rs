@@ -53,6 +53,7 @@ mod reference_events;
 mod refresh_queue;
 mod renewing;
 mod returned_futures;
+mod row_tags;
 mod segments;
 mod serialized_keys;
 mod shapes;

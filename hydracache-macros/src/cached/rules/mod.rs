@@ -6,7 +6,7 @@ mod function;
 mod loader;
 pub(crate) mod refresh;
 
-use super::args::{Adopt, Args, Handle, Returns, TierOnly};
+use super::args::{Adopt, Args, Handle, Returns, Tags, TierOnly};
 use super::signature::Signature;
 use super::tokens::return_type::{is_option, is_plain, value_part};
 use crate::diagnostics::Errors;
@@ -24,6 +24,7 @@ pub(crate) fn check(args: &Args, signature: &Signature, errors: &mut Errors) {
         function::check_output(args, output, signature, errors);
     }
     check_result(args, signature, errors);
+    check_loops(args, errors);
     check_tier_only(args, errors);
     check_size(args, errors);
     check_without_effect(args, errors);
@@ -55,6 +56,17 @@ fn check_result(args: &Args, signature: &Signature, errors: &mut Errors) {
         errors.at(span, "`adopt` is only for `async` functions: remove it");
     } else if args.adopt == Some(Adopt::WithClones) && args.refresh.in_background().is_none() {
         refresh::check_owned("adopt = \"clone\"", signature, errors);
+    }
+}
+
+/// A closure and `result` give a `None` different tags, so a function has only one of them.
+fn check_loops(args: &Args, errors: &mut Errors) {
+    if let (Some(span), Some(Tags::OfValue(_))) = (args.span_of("for"), &args.tags) {
+        errors.at(
+            span,
+            "a loop does not work with a closure for `tags`: write the tags as a list, in which `result` is the \
+             value, as in `tags = [\"team:{result.team}\"]`",
+        );
     }
 }
 

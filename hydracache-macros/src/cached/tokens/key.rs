@@ -103,7 +103,27 @@ pub(crate) fn placeholder(value: &TokenStream, span: Span) -> TokenStream {
     compared(&quote_spanned!(generated(span)=> &(#value)), span)
 }
 
-/// The same for a reference. The runtime compares the text with what `format!` would write.
+/// The same for a placeholder that begins with a variable of generated code, and may be a cast.
+pub(super) fn local_placeholder(expr: &Expr, variable: &Ident) -> TokenStream {
+    let span = expr.span();
+    // The template may come from outside of the macro that defines the variable.
+    let in_scope = |value: &Expr| respanned(value.to_token_stream(), &|at| at.resolved_at(variable.span()));
+    match expr {
+        Expr::Cast(cast) => {
+            let value = in_scope(&cast.expr);
+            cast_to(&cast.ty, &quote_spanned!(generated(span)=> &(#value)), span)
+        }
+        _ => placeholder(&in_scope(expr), span),
+    }
+}
+
+/// A statement that writes an integer after a cast. `value` is a reference.
+fn cast_to(target: &syn::Type, value: &TokenStream, span: Span) -> TokenStream {
+    let runtime = runtime_at(span);
+    quote_spanned!(generated(span)=> __key.push_segment(&#runtime::cast::<#target>(#value));)
+}
+
+/// Like [`placeholder`], for a reference. The runtime compares the text with what `format!` would write.
 fn compared(value: &TokenStream, span: Span) -> TokenStream {
     let runtime = runtime_at(span);
     quote_spanned! {generated(span)=>
@@ -302,7 +322,8 @@ impl<'a> Segments<'a> {
 
     fn template(&mut self, literal: &syn::LitStr, errors: &mut Errors) {
         self.show(&literal.value());
-        let pieces = match template::parse(literal) {
+        let parse = if self.is_tag { template::parse_tag } else { template::parse };
+        let pieces = match parse(literal) {
             Ok(pieces) => pieces,
             Err(error) => return errors.push(error),
         };
@@ -320,6 +341,10 @@ impl<'a> Segments<'a> {
         }
         let expr = self.in_scope_of_function(expr);
         self.record(&expr);
+        if let Expr::Cast(cast) = &expr {
+            let statement = cast_to(&cast.ty, &self.reference(&cast.expr), expr.span());
+            return self.written.parts.push(Part::Statement(statement));
+        }
         let value = self.reference(&expr);
         let is_primitive =
             |argument: &Argument| whole(&expr) == Some(&argument.name) && is_number_or_text(&argument.ty);
@@ -361,9 +386,9 @@ impl<'a> Segments<'a> {
         let why = match root.unraw().to_string().as_str() {
             "self" => "`self` is only available in methods".to_owned(),
             name @ ("value" | "result") => format!(
-                "{}\na tag can use the loaded value in a closure: `tags = |{name}| [\"name:{{{}}}\"]`",
+                "{}\nthe function's own `tags` can use the returned value: `tags = [\"name:{{{}}}\"]`",
                 self.signature.unknown_argument(name),
-                shown(expr)
+                shown(expr).replacen(name, "result", 1)
             ),
             name => self.signature.unknown_argument(name),
         };
@@ -393,10 +418,14 @@ pub(super) fn root(expr: &Expr) -> Option<&Ident> {
         Expr::Path(path) => path.path.get_ident(),
         Expr::Field(field) => root(&field.base),
         Expr::MethodCall(call) => root(&call.receiver),
+        Expr::Cast(cast) => root(&cast.expr),
         _ => None,
     }
 }
 
 fn shown(expr: &Expr) -> String {
-    expr.to_token_stream().to_string().replace(' ', "")
+    match expr {
+        Expr::Cast(cast) => format!("{} as {}", shown(&cast.expr), cast.ty.to_token_stream()),
+        _ => expr.to_token_stream().to_string().replace(' ', ""),
+    }
 }

@@ -53,7 +53,7 @@ fn recipe(site: &CallSite, entity: &EntityDescriptor) -> String {
         "let each write invalidate its row and, for the old and the new parent,"
     };
     let has_collection = true;
-    let narrowing = site.declared_tags().into_iter().rfind(|tag| {
+    let narrowing = site.tags_without_result().into_iter().rfind(|tag| {
         !tag.is_computed
             && !is_shorthand(tag.written)
             && narrows_list(tag.written, site.module_tags(), has_collection)

@@ -1,0 +1,206 @@
+//! `result`, loops and casts in the tags of `#[cached]`.
+
+use std::collections::HashMap;
+
+use hydracache::{HydraCacheEntity, Runtime, cached, cached_impl, invalidates};
+
+#[derive(Debug, Clone, Copy, PartialEq)]
+struct Id(u64);
+
+#[derive(Debug, Clone, PartialEq)]
+struct Post {
+    id: Id,
+    author: Option<u64>,
+}
+
+fn post(id: u64) -> Post {
+    Post { id: Id(id), author: (id != 2).then_some(100 + id) }
+}
+
+async fn invalidate(tag: &str) {
+    Runtime::current().default_cache().invalidate_tag(tag).await.unwrap();
+}
+
+/// Asserts that each of `tags` invalidates the value, and that none of `others` does.
+async fn assert_tags<T>(
+    load: impl AsyncFn() -> T,
+    is_cached: impl Fn() -> bool,
+    tags: &[&str],
+    others: &[&str],
+) {
+    for tag in tags {
+        load().await;
+        for other in others.iter().chain(&["unrelated"]) {
+            invalidate(other).await;
+            assert!(is_cached(), "after {other}");
+        }
+        invalidate(tag).await;
+        assert!(!is_cached(), "after {tag}");
+    }
+}
+
+#[cached(
+    tags = ["posts.topic:{topic}"],
+    for each in result.iter() { tags = ["posts.id:{each.id.0}", "users.id:{each.author}"] }
+)]
+async fn posts_of(topic: u64) -> anyhow::Result<Vec<Post>> {
+    Ok((1..=topic).map(post).collect())
+}
+
+#[hydracache::test]
+async fn a_list_has_the_tags_of_its_rows() {
+    let tags = ["posts.topic:3", "posts.id:1", "posts.id:3", "users.id:103"];
+    let others = ["posts.id:4", "users.id:102"];
+    assert_tags(async || posts_of(3).await, || posts_of::peek(3).is_some(), &tags, &others).await;
+    assert_tags(async || posts_of(0).await, || posts_of::peek(0).is_some(), &["posts.topic:0"], &others)
+        .await;
+    assert_eq!(
+        posts_of::SITE.tag_templates(),
+        ["posts.topic:{topic}", "posts.id:{each.id.0}", "users.id:{each.author}"]
+    );
+}
+
+type Found = Result<Option<Post>, String>;
+
+#[cached(tags = ["posts.id:{result.id.0}", "posts.slug:{slug}"])]
+fn by_slug(slug: &str) -> Result<Option<Post>, String> {
+    if slug == "broken" { Err("a row is broken".to_owned()) } else { Ok(slug.parse().ok().map(post)) }
+}
+
+#[cached(tags = ["posts.id:{result.id.0}", "posts.slug:{slug}"])]
+fn by_alias(slug: &str) -> Found {
+    Ok(slug.parse().ok().map(post))
+}
+
+#[hydracache::test]
+async fn result_is_the_value_inside_ok_and_some() {
+    let tags = ["posts.id:7", "posts.slug:7"];
+    assert_tags(async || by_slug("7"), || by_slug::peek("7").is_some(), &tags, &["posts.id:8"]).await;
+    assert_tags(async || by_alias("7"), || by_alias::peek("7").is_some(), &tags, &["posts.id:8"]).await;
+}
+
+#[hydracache::test]
+async fn a_none_has_only_the_tags_from_the_arguments() {
+    let tags = ["posts.slug:new"];
+    assert_tags(async || by_slug("new"), || by_slug::peek("new").is_some(), &tags, &["posts.id:7"]).await;
+    assert_tags(async || by_alias("new"), || by_alias::peek("new").is_some(), &tags, &["posts.id:7"]).await;
+}
+
+#[cached]
+fn page(slug: &str) -> bool {
+    by_slug(slug).is_ok_and(|found| found.is_some())
+}
+
+#[hydracache::test]
+async fn a_caller_that_has_seen_an_error_depends_on_every_tag() {
+    assert_tags(async || page("7"), || page::peek("7").is_some(), &["posts.id:7"], &[]).await;
+    assert_tags(async || page("new"), || page::peek("new").is_some(), &["posts.slug:new"], &[]).await;
+    page("broken");
+    invalidate("posts.id:99").await;
+    assert_eq!(page::peek("broken"), None);
+}
+
+struct Shop {
+    tenant: u8,
+}
+
+#[cached_impl(receiver = self.tenant)]
+impl Shop {
+    #[cached(
+        tags = ["first:{self.tenant}:{result.len()}"],
+        for id in result.iter().take(shown) { tags = ["seen:{viewer}:{id}"] }
+    )]
+    async fn seen(&self, viewer: String, shown: usize) -> Result<Vec<u64>, String> {
+        drop(viewer);
+        Ok(vec![1, 2, 3])
+    }
+}
+
+#[hydracache::test]
+async fn a_method_mixes_its_arguments_with_the_value() {
+    let shop = Shop { tenant: 4 };
+    let load = async || shop.seen("a:b".to_owned(), 2).await;
+    let is_cached = || Shop::seen_cache().peek(&shop, "a:b".to_owned(), 2).is_some();
+    assert_tags(load, is_cached, &["first:4:3", "seen:a%3Ab:2"], &["seen:a%3Ab:3"]).await;
+}
+
+#[cached(tags = ["size:{result.len()}"], for id in result { tags = ["id:{id}"] })]
+fn of_argument(result: &[u64]) -> Vec<u64> {
+    vec![99]
+}
+
+#[cached(tags = |_| ["f:{id as i64}"])]
+fn cast_in_closure(id: u64) -> u64 {
+    id
+}
+
+#[hydracache::test]
+async fn an_argument_called_result_and_a_cast_in_a_closure_keep_their_meaning() {
+    let is_cached = || of_argument::peek(&[1, 2]).is_some();
+    assert_tags(async || of_argument(&[1, 2]), is_cached, &["size:2", "id:2"], &["size:1", "id:99"]).await;
+    let is_cached = || cast_in_closure::peek(1).is_some();
+    assert_tags(async || cast_in_closure(1), is_cached, &["f:{id as i64}"], &["f:1"]).await;
+}
+
+#[cached(
+    tags = ["a:{id as i64}", "b:{result.0.0 as u8}"],
+    for each in result.1.iter() { tags = ["c:{each as i32}"] }
+)]
+fn with_casts(id: &u64) -> (Id, Vec<Option<u32>>) {
+    (Id(*id - 1), vec![Some(u32::MAX - 2), None])
+}
+
+#[invalidates(tags = ["a:{id as i64}"])]
+fn write_id(id: &u64) {}
+
+#[invalidates(tags = ["b:{result.0 as u8}"])]
+fn write_result() -> Id {
+    Id(0x1fe)
+}
+
+#[invalidates(for id in ids { tags = ["c:{id as i32}"] })]
+fn write_rows(ids: &[i64]) {}
+
+#[hydracache::test]
+async fn a_cast_spells_what_as_gives() {
+    let load = async || with_casts(&u64::MAX);
+    let is_cached = || with_casts::peek(&u64::MAX).is_some();
+    assert_tags(load, is_cached, &["a:-1", "b:254", "c:-3"], &["a:18446744073709551615"]).await;
+    let writes: [fn(); 3] = [|| write_id(&u64::MAX), || _ = write_result(), || write_rows(&[-3])];
+    for write in writes {
+        load().await;
+        write();
+        assert!(!is_cached());
+    }
+}
+
+#[cached(bulk = topics, tags = ["posts.topic:{topics}"], for each in result.iter() { tags = ["posts.id:{each}"] })]
+async fn ids_of(topics: &[u64]) -> HashMap<u64, Vec<u64>> {
+    topics.iter().filter(|topic| **topic > 0).map(|topic| (*topic, vec![topic * 10])).collect()
+}
+
+#[hydracache::test]
+async fn each_key_of_a_bulk_function_has_its_own_rows() {
+    let load = async || ids_of(&[0, 1, 2]).await;
+    assert_tags(load, || ids_of::peek(&1).is_some(), &["posts.id:10", "posts.topic:1"], &["posts.id:20"])
+        .await;
+}
+
+#[derive(Debug, Clone, HydraCacheEntity)]
+#[hydracache(entity = "row_tags_note", collection = "row_tags_notes")]
+struct Note {
+    #[hydracache(id)]
+    id: u64,
+    author: u64,
+}
+
+#[cached(for each in result.iter() { tags = ["users.id:{each.author}"] })]
+fn all_notes() -> Vec<Note> {
+    vec![Note { id: 1, author: 5 }]
+}
+
+#[hydracache::test]
+async fn the_tags_of_its_rows_do_not_narrow_a_list_of_entities() {
+    let tags = ["users.id:5", "row_tags_note:1", "row_tags_note:2"];
+    assert_tags(async || all_notes(), || all_notes::peek().is_some(), &tags, &["users.id:6"]).await;
+}
