@@ -1,8 +1,18 @@
 //! `result`, loops and casts in the tags of `#[cached]`.
 
 use std::collections::HashMap;
+use std::future::{pending, ready};
+use std::sync::Arc;
+use std::time::Duration;
 
-use hydracache::{HydraCacheEntity, Runtime, cached, cached_impl, invalidates};
+use futures_util::FutureExt;
+use hydracache::testing::ManualClock;
+use hydracache::{HydraCache, HydraCacheEntity, Runtime, cache_put, cached, cached_impl, invalidates};
+use hydracache_runtime::check_support::{ReadLinks, Row};
+use test_tools::source::{self, Source};
+use test_tools::wait::until;
+
+use crate::support::{Down, poll_once, runtime_over};
 
 #[derive(Debug, Clone, Copy, PartialEq)]
 struct Id(u64);
@@ -203,4 +213,151 @@ fn all_notes() -> Vec<Note> {
 async fn the_tags_of_its_rows_do_not_narrow_a_list_of_entities() {
     let tags = ["users.id:5", "row_tags_note:1", "row_tags_note:2"];
     assert_tags(async || all_notes(), || all_notes::peek().is_some(), &tags, &["users.id:6"]).await;
+}
+
+#[cached(for each in result.iter() { tags = ["users.id:{each.author}"] })]
+fn note(id: u64) -> Option<Vec<Note>> {
+    (id == 1).then(all_notes::uncached)
+}
+
+#[hydracache::test]
+async fn the_none_of_an_entity_is_still_invalidated_by_a_new_row() {
+    assert_tags(async || note(2), || note::peek(2).is_some(), &["row_tags_note:2"], &["users.id:5"]).await;
+}
+
+#[test]
+fn the_check_knows_the_templates() {
+    let links = ReadLinks::of(by_slug::SITE);
+    assert_eq!(links.tags(), [Some("posts.slug:{slug}"), Some("posts.id:{result.id.0}")]);
+    assert!(links.is_invalidated_by("posts.id:{id as i64}", Row::Contained));
+    assert!(!links.is_invalidated_by("users.id:{id}", Row::Contained));
+
+    let links = ReadLinks::of(all_notes::SITE);
+    assert!(links.is_invalidated_by("users.id:{id}", Row::Contained));
+    assert!(links.is_invalidated_by("row_tags_note:{id}", Row::New));
+    assert!(!links.is_invalidated_by("users.id:{id}", Row::New));
+}
+
+#[cached(bulk = topics, tags = ["posts.topic:{topics}"], for each in result.iter() { tags = ["posts.id:{each}"] })]
+async fn ids_or_none(topics: &[u64]) -> HashMap<u64, Option<Vec<u64>>> {
+    topics.iter().filter(|topic| **topic > 0).map(|&topic| (topic, (topic > 1).then(|| vec![topic]))).collect()
+}
+
+#[cached]
+async fn topics_found() -> usize {
+    ids_or_none(&[0, 1, 2]).await.len()
+}
+
+#[hydracache::test]
+async fn a_missing_key_of_a_bulk_function_has_only_the_tags_from_the_arguments() {
+    let tags = ["posts.topic:0", "posts.topic:1", "posts.id:2"];
+    assert_tags(topics_found, || topics_found::peek().is_some(), &tags, &["posts.id:1"]).await;
+}
+
+#[cache_put(by_slug(slug))]
+fn save(slug: &str, saved: Option<Post>) -> Option<Post> {
+    saved
+}
+
+#[hydracache::test]
+async fn a_value_that_is_put_has_the_same_tags() {
+    let is_cached = || by_slug::peek("a").is_some();
+    assert_tags(async || save("a", Some(post(7))), is_cached, &["posts.id:7", "posts.slug:a"], &[]).await;
+    assert_tags(async || save("a", None), is_cached, &["posts.slug:a"], &["posts.id:7"]).await;
+    let put = async || posts_of::put(1, vec![post(9)]).await.unwrap();
+    assert_tags(put, || posts_of::peek(1).is_some(), &["posts.id:9", "posts.topic:1"], &["posts.id:1"]).await;
+}
+
+#[cached(skip(source), ttl = "1m", refresh_ahead = "30s", tags = ["drafts.id:{result}"])]
+async fn newest(source: Arc<Source>) -> u64 {
+    source.read().version
+}
+
+#[tokio::test]
+async fn a_refresh_in_the_background_replaces_the_tags_of_the_rows() {
+    let clock = ManualClock::new();
+    let source = Source::new(0);
+    let test = async {
+        newest(Arc::clone(&source)).await;
+        source.bump();
+        clock.advance(Duration::from_secs(45));
+        until("the refresh ends", async || newest(Arc::clone(&source)).await == 1).await;
+        invalidate("drafts.id:0").await;
+        assert_eq!(newest::peek(), Some(1));
+        invalidate("drafts.id:1").await;
+        assert_eq!(newest::peek(), None);
+    };
+    runtime_over(HydraCache::local().clock(clock.clone()).build()).scope(test).await;
+}
+
+/// Each row is its id and the version of the table, which all rows share.
+#[cached(
+    skip(query),
+    tags = ["comments.id:?"],
+    for each in result.iter() { tags = ["comments.id:{each.0}", "comments.version:{each.1}"] }
+)]
+async fn comments(count: u64, query: impl Future<Output = source::Row> + Send) -> Vec<(u64, u64)> {
+    let version = query.await.version;
+    (1..=count).map(|id| (id, version)).collect()
+}
+
+async fn version(count: u64, source: &Arc<Source>) -> u64 {
+    comments(count, source.load()).await[0].1
+}
+
+#[invalidates(tags = ["comments.id:{id}"])]
+fn edit(id: u64, source: &Source) -> u64 {
+    source.bump()
+}
+
+#[invalidates(tags = ["comments.id:{result}"])]
+async fn edit_newest(source: &Source, end: impl Future<Output = Result<u64, Down>>) -> Result<u64, Down> {
+    source.bump();
+    end.await
+}
+
+#[test]
+fn a_write_by_id_is_not_reported_as_unknown() {
+    let problems = runtime_over(HydraCache::local().build()).problems();
+    let own: Vec<_> = problems.iter().filter(|problem| format!("{problem:?}").contains("row_tags")).collect();
+    assert!(own.is_empty(), "{own:?}");
+}
+
+#[hydracache::test]
+async fn a_write_overtakes_the_load_of_a_list() {
+    let source = Source::new(0);
+    let (gate, query) = source.gated();
+    let mut overtaken = Box::pin(comments(10, query));
+    assert!(poll_once(&mut overtaken).is_pending());
+    edit(5, &source);
+    let mut joined = Box::pin(version(10, &source));
+    assert!(poll_once(&mut joined).is_pending());
+    gate.open();
+    assert_eq!(overtaken.await[0].1, 0);
+    assert_eq!(joined.await, 1);
+    assert_eq!(version(10, &source).await, 1);
+}
+
+#[hydracache::test]
+async fn a_write_that_fails_or_is_cancelled_invalidates_the_lists_with_a_question_mark() {
+    let source = Source::new(0);
+    assert_eq!(version(10, &source).await, 0);
+    assert!(edit_newest(&source, ready(Err(Down))).await.is_err());
+    assert_eq!(version(10, &source).await, 1);
+    assert!(edit_newest(&source, pending()).now_or_never().is_none());
+    assert_eq!(version(10, &source).await, 2);
+}
+
+#[hydracache::test]
+async fn lists_of_any_length_see_a_write_of_their_last_row() {
+    // 15,000 rows are within the limit only because the tag of their version counts once.
+    for (count, loads) in [(10, 1), (1_000, 1), (15_000, 1), (30_000, 2)] {
+        let source = Source::new(0);
+        version(count, &source).await;
+        invalidate("comments.id:0").await;
+        version(count, &source).await;
+        assert_eq!(source.loads(), loads, "{count} rows");
+        let new = edit(count, &source);
+        assert_eq!(version(count, &source).await, new, "{count} rows");
+    }
 }

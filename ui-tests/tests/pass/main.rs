@@ -73,6 +73,7 @@ pub mod cached {
     pub mod refreshing_methods;
     pub mod refreshing_owns_what_it_borrows;
     pub mod refreshing_with_everything;
+    pub mod row_tags;
     pub mod sizes;
     pub mod skip_with_key;
     pub mod stale_if;

@@ -9,7 +9,7 @@ use super::settings::{Reading, root_of};
 use super::{key, runtime_at};
 use crate::cached::signature::bound_names;
 use crate::cached::tag_loop::TagLoop;
-use crate::diagnostics::{Errors, generated};
+use crate::diagnostics::{Errors, did_you_mean, generated};
 use crate::parsing::shared_options::EMPTY_TAG;
 use crate::parsing::target::result_name;
 use crate::parsing::template::{self, Piece};
@@ -127,6 +127,10 @@ impl Reading<'_> {
                 (Piece::Text(text), _) => key::raw(&text),
                 (Piece::Value(expr), Some(variable)) => key::local_placeholder(&expr, variable),
                 (Piece::Value(expr), None) => {
+                    if let Some(message) = self.misspelled_variable(&expr, variables) {
+                        errors.on(&expr, message);
+                        continue;
+                    }
                     let of_call = self.placeholder_of_call(expr, errors);
                     if time == Time::AfterLoad { self.kept_until_loaded(&of_call, span) } else { of_call }
                 }
@@ -135,6 +139,20 @@ impl Reading<'_> {
         self.settings.shown_tags.push(template.value());
         let runtime = runtime_at(span);
         quote_spanned!(span=> __tags.push(#runtime::tag(|__key| { #statements }));)
+    }
+
+    /// The error for a placeholder that is not an argument, and resembles a variable of its loop.
+    fn misspelled_variable(&self, placeholder: &Expr, variables: &[Ident]) -> Option<String> {
+        let root = key::root(placeholder)?;
+        let is_known = root == "self"
+            || self.signature.arguments.iter().any(|argument| argument.has_name(root))
+            || self.signature.const_parameters().any(|name| name == root);
+        let names: Vec<_> = variables.iter().map(|name| name.unraw().to_string()).collect();
+        let suggestion = did_you_mean(&root.to_string(), names.iter().map(String::as_str));
+        if is_known || suggestion.is_empty() {
+            return None;
+        }
+        Some(format!("there is no variable `{root}`{suggestion}"))
     }
 }
 

@@ -14,6 +14,7 @@ mod kinds_of_values;
 mod lambda;
 mod nested;
 mod replicas;
+mod row_tags;
 mod without_result;
 
 use std::sync::Arc;

@@ -28,7 +28,7 @@ fn user(id: u64) -> u64 {
     id
 }
 
-#[cached(tags = ["team:{result.0}"])]
+#[cached(tags = ["team:{value.0}"])]
 fn team(id: u64) -> (u64,) {
     (id,)
 }
