@@ -240,7 +240,11 @@ fn the_check_knows_the_templates() {
 
 #[cached(bulk = topics, tags = ["posts.topic:{topics}"], for each in result.iter() { tags = ["posts.id:{each}"] })]
 async fn ids_or_none(topics: &[u64]) -> HashMap<u64, Option<Vec<u64>>> {
-    topics.iter().filter(|topic| **topic > 0).map(|&topic| (topic, (topic > 1).then(|| vec![topic]))).collect()
+    topics
+        .iter()
+        .filter(|topic| **topic > 0)
+        .map(|&topic| (topic, (topic > 1).then(|| vec![topic])))
+        .collect()
 }
 
 #[cached]

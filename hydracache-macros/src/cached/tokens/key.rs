@@ -385,9 +385,11 @@ impl<'a> Segments<'a> {
         }
         let why = match root.unraw().to_string().as_str() {
             "self" => "`self` is only available in methods".to_owned(),
-            "result" if !self.is_tag => "a key is needed before the function runs, so it cannot use `result`: \
+            "result" if !self.is_tag => {
+                "a key is needed before the function runs, so it cannot use `result`: \
                                          move the placeholder to `tags`"
-                .to_owned(),
+                    .to_owned()
+            }
             name @ ("value" | "result") if self.is_tag => format!(
                 "{}\nthe function's own `tags` can use the returned value: `tags = [\"name:{{{}}}\"]`",
                 self.signature.unknown_argument(name),

@@ -13,10 +13,8 @@ use test_tools::wait::until;
 
 const HUNG: Duration = Duration::from_mins(1);
 
-/// Without `Debug` and `PartialEq`, the cache cannot notice that a copy from another process has lost its id.
 #[derive(Clone, Serialize, Deserialize)]
 struct Article {
-    #[serde(skip)]
     id: u64,
     version: u64,
 }
@@ -91,7 +89,7 @@ async fn a_write_in_another_process_overtakes_the_load_of_a_list() {
 }
 
 #[tokio::test]
-async fn a_list_from_redis_has_the_tags_of_ids_that_serde_skips() {
+async fn lists_of_any_length_see_a_write_of_their_last_row() {
     let Some([first, second]) = two_processes() else { return };
     for (count, loads) in [(10, 1), (1_000, 1), (30_000, 2)] {
         let source = Source::new(0);
@@ -129,11 +127,39 @@ async fn a_none_is_shared_with_the_tags_from_its_arguments() {
     assert_eq!(source.loads(), 2);
 }
 
-static AT_OWNER: LazyLock<Arc<Source>> = LazyLock::new(|| Source::new(0));
+/// The id fits into the padding, and there is no `PartialEq`. So the cache cannot notice that serde loses it.
+#[derive(Clone, Serialize, Deserialize)]
+struct Teaser {
+    #[serde(skip)]
+    id: u8,
+    version: u32,
+    title: String,
+}
 
-#[cached(name = "row_tags.at_owner", loader, for each in result.iter() { tags = ["articles.id:{each.id}"] })]
-async fn at_owner(count: u64) -> Vec<Article> {
-    articles(count, AT_OWNER.read())
+/// One for each test, because the owner of a key gets only the arguments.
+static TABLES: LazyLock<[Arc<Source>; 2]> = LazyLock::new(|| [0, 1].map(Source::new));
+
+#[cached(name = "row_tags.teasers", loader, for each in result.iter() { tags = ["articles.id:{each.id}"] })]
+async fn teasers(table: usize) -> Vec<Teaser> {
+    let version = TABLES[table].read().version.try_into().unwrap();
+    vec![Teaser { id: 5, version, title: String::new() }]
+}
+
+async fn assert_each_rename_is_seen(processes: &[Runtime], table: usize) {
+    for (new, writer) in (1..).zip(processes.iter().chain(processes)) {
+        writer.scope(rename(5, &TABLES[table])).await;
+        for reader in processes {
+            reader.catch_up().await.unwrap();
+            assert_eq!(reader.scope(teasers(table)).await[0].version, new);
+            reader.default_cache().drain(HUNG).await.unwrap();
+        }
+    }
+}
+
+#[tokio::test]
+async fn a_row_whose_id_serde_skips_is_never_stale_with_redis() {
+    let Some(processes) = two_processes() else { return };
+    assert_each_rename_is_seen(&processes, 0).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -143,10 +169,5 @@ async fn a_list_from_its_owner_in_a_cluster_has_the_tags_of_its_rows() {
     for process in &processes {
         process.serve_peers();
     }
-    for (new, writer) in (1..).zip(&processes) {
-        writer.scope(rename(5, &AT_OWNER)).await;
-        for reader in &processes {
-            assert_eq!(reader.scope(at_owner(10)).await[0].version, new);
-        }
-    }
+    assert_each_rename_is_seen(&processes, 1).await;
 }
