@@ -3,8 +3,8 @@
 use syn::parse::ParseStream;
 use syn::{Expr, ExprLit, Lit, LitStr, Pat, Token};
 
+use super::loops::{Loop, NESTED_LOOP};
 use crate::diagnostics::Errors;
-use crate::parsing::loops::{Loop, NESTED_LOOP};
 use crate::parsing::options::{Accepted, Given, OptionName, read_list};
 use crate::parsing::shared_options::NO_TAGS;
 use crate::parsing::values::read_expression;

@@ -5,7 +5,6 @@ pub(crate) mod duration;
 pub(crate) mod duration_value;
 pub(crate) mod fragments;
 pub(crate) mod literal_placeholders;
-pub(crate) mod loops;
 pub(crate) mod options;
 mod other_libraries;
 pub(crate) mod percentage;

@@ -8,9 +8,9 @@ use syn::{Expr, Pat, Token};
 use super::entries::{is_all_next, read_target};
 use super::is_option_next;
 use super::tags::{Scope, Tag, read_tags};
+use crate::cached::loops::{Loop, NESTED_LOOP};
 use crate::cached::signature::{Signature, bound_names};
 use crate::diagnostics::{Errors, spelled};
-use crate::parsing::loops::{Loop, NESTED_LOOP};
 use crate::parsing::options::{Accepted, Given, read_list};
 use crate::parsing::target::{Target, mentions_result};
 

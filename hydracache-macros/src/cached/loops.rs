@@ -5,9 +5,9 @@ use quote::quote_spanned;
 use syn::parse::ParseStream;
 use syn::{Expr, Pat, Token, braced};
 
-use super::target::result_name;
-use crate::cached::signature::bound_names;
+use super::signature::bound_names;
 use crate::diagnostics::Errors;
+use crate::parsing::target::result_name;
 
 /// A loop whose body has not been read yet.
 pub(crate) struct Loop {
