@@ -151,7 +151,9 @@ fn passed_as(inner: &Value, arguments: &[Option<Value>]) -> Option<Value> {
         ([], None) if is_same => Some(outer),
         ([], Some(conversion)) if is_same => outer.converted(inner.of_type.clone(), conversion),
         ([], _) => Some(Value { of_type: Type::Other, ..outer }),
-        (fields, _) if is_same => Some(outer.with_fields(fields, inner)),
+        (fields, _) if is_same && !outer.changed.contains(&fields[0]) => {
+            Some(outer.with_fields(fields, inner))
+        }
         _ => None,
     }
 }

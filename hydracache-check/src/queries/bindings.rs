@@ -34,6 +34,8 @@ pub(crate) struct Binding {
     /// A tag by hand with another id is only listed. Right programs have such tags from a time when the check
     /// did not see this binding.
     pub(crate) is_lenient: bool,
+    /// The row had this value when the function loaded it, which may be before another write.
+    pub(crate) is_of_loaded_row: bool,
 }
 
 /// What a placeholder in a function's attribute can refer to.
@@ -48,6 +50,19 @@ pub(crate) struct Value {
     pub(crate) visible_in: ItemPath,
     /// How the code has turned what is at the path into `of_type`.
     pub(crate) conversion: Option<Conversion>,
+    /// The fields that the function changes, so that the attribute sees other values.
+    pub(crate) changed: Vec<String>,
+}
+
+/// The expressions in a function's body that hold an argument, by their address. Spans would not do, because
+/// all tokens from a macro's definition have the same one.
+pub(crate) type Operands = foldhash::HashMap<*const syn::Expr, Operand>;
+
+#[derive(Clone, Debug)]
+pub(crate) struct Operand {
+    pub(crate) value: Value,
+    /// The type and the fields of an ORM's model, or of each model in a list.
+    pub(crate) row: Option<(ItemPath, Vec<(String, Value)>)>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -63,7 +78,7 @@ pub(crate) enum Conversion {
 impl Binding {
     pub(super) fn new(function: FunctionId, values: BTreeSet<Value>) -> Self {
         let values = values.into_iter().map(Value::unwrapped).collect();
-        Self { function, values: Rc::new(values), is_exact: true, is_lenient: false }
+        Self { function, values: Rc::new(values), is_exact: true, is_lenient: false, is_of_loaded_row: false }
     }
 
     /// For the bindings of an ORM, and for those of returned rows.
@@ -118,6 +133,7 @@ impl Value {
             argument: None,
             visible_in: Vec::new(),
             conversion: None,
+            changed: Vec::new(),
         }
     }
 
@@ -148,6 +164,7 @@ impl Value {
     /// Continues the path with the fields of another value, which is a part of this one.
     pub(crate) fn with_fields(mut self, fields: &[String], of: &Self) -> Self {
         self.path.extend_from_slice(fields);
+        self.changed.clone_from(&of.changed);
         self.of_type = of.of_type.clone();
         self.conversion = of.conversion;
         self.restrict_to(&of.visible_in);

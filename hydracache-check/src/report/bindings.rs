@@ -29,7 +29,19 @@ fn facts(program: &Program, function: FunctionId, statement: &Statement) -> Vec<
             facts.extend(ids.map(|ids| format!("reads {}.{column}:{ids}", used.table)));
         }
     }
+    for (used, rows) in statement.uses.iter().filter_map(|used| Some((used, used.rows.as_ref()?))) {
+        let key = program.schema.key_of(&used.table).and_then(|key| rows.columns.get(key));
+        if let Some(key) = key.and_then(|key| program.row_key_in(function, key)) {
+            let kind = if rows.is_page { "page" } else { "all" };
+            let deciding = join(rows.deciding.iter().cloned(), "+");
+            facts.push(format!("returns {kind} of {}:{} by {deciding}", used.table, key.placeholder()));
+        }
+    }
     for change in &statement.changes {
+        for (column, binding) in &change.returned {
+            let ids = ids(program, function, &[binding]);
+            facts.extend(ids.map(|ids| format!("returns {}.{column}:{ids}", change.table)));
+        }
         let verb = match change.kind {
             Kind::Insert => "inserts",
             Kind::Update(_) => "updates",

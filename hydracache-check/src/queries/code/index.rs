@@ -17,6 +17,7 @@ type Members<'a, Parent> = HashMap<Parent, HashMap<&'a str, Vec<FunctionId>>>;
 
 pub(super) struct Index<'a> {
     pub(super) source: &'a Source,
+    pub(super) has_orm: bool,
     /// Structs, enums, traits and aliases.
     pub(super) types: HashMap<ItemPath, (ModuleId, &'a Item)>,
     /// The constants whose text counts for the functions that use them.
@@ -48,6 +49,7 @@ impl<'a> Index<'a> {
     pub(super) fn of(source: &'a Source) -> Self {
         let mut index = Self {
             source,
+            has_orm: ["diesel", "diesel_async", "sea_orm"].iter().any(|name| source.imports_from(name)),
             types: HashMap::default(),
             inlined: RefCell::default(),
             unplaced_members: HashMap::default(),

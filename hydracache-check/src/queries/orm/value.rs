@@ -179,6 +179,18 @@ impl Value {
         matches!(self, Self::Columns(_) | Self::Equalities(_) | Self::Expression | Self::Query(_))
     }
 
+    /// Whether it is a part of a statement that mentions columns.
+    pub(crate) fn has_columns(&self) -> bool {
+        match self {
+            Self::Tuple(parts) => parts.iter().any(Self::has_columns),
+            Self::Closure(result) => result.has_columns(),
+            other => matches!(
+                other,
+                Self::Columns(_) | Self::Equalities(_) | Self::Expression | Self::Selection(_)
+            ),
+        }
+    }
+
     /// Whether selecting this value reads only columns that are recorded.
     pub(crate) fn has_known_columns(&self) -> bool {
         match self {

@@ -22,7 +22,8 @@ const SCHEMA: &str = "
 fn proved_with(migrations: &str, code: &str) -> String {
     let project = Project::of(&[("1.sql", SCHEMA), ("2.sql", migrations), ("lib.rs", code)]);
     let mut all = project.alone().bindings();
-    let facts = all.remove("f").or_else(|| all.remove("Like::f")).expect("a statement");
+    let mut facts = all.remove("f").or_else(|| all.remove("Like::f")).expect("a statement");
+    facts.retain(|fact| !fact.starts_with("returns"));
     Vec::from_iter(facts).join(", ")
 }
 

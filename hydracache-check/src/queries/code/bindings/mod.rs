@@ -7,6 +7,8 @@
 //! | `types.rs` | what kind of id a type is |
 //! | `values.rs` | which argument an expression or a variable holds |
 //! | `conversions.rs` | the casts and methods that keep its tag |
+//! | `models.rs` | the same for a struct that is changed or returned |
+//! | `operands.rs` | stores that for the ORMs |
 //! | `drivers.rs` | how each driver takes a string and its parameters |
 //! | `runs.rs` | collects the places that run each string |
 //! | `returned.rs` | which parts of a written row the function returns |
@@ -16,6 +18,8 @@
 mod conversions;
 mod drivers;
 mod last_writes;
+mod models;
+mod operands;
 mod outcome;
 mod returned;
 mod runs;
@@ -25,7 +29,8 @@ mod values;
 pub(super) use self::drivers::{is_future_of_sqlx, sqlx_name, start_of};
 pub(super) use self::outcome::outcome_of;
 pub(super) use self::runs::Runs;
-pub(super) use self::values::{is_written_out, without_iterators};
+pub(in crate::queries) use self::values::is_written_out;
+pub(super) use self::values::without_iterators;
 
 use syn::Expr;
 

@@ -3,7 +3,7 @@
 //! The trace follows only what cannot drop a row, or hide an error that a row has caused. Only statements at
 //! the top of the body count, because they run exactly once.
 
-use syn::{Expr, ExprMethodCall, ExprStruct, FnArg, GenericArgument, Ident, Pat, Stmt};
+use syn::{Expr, ExprMethodCall, ExprStruct, FnArg, GenericArgument, Ident, Member, Pat, Stmt};
 
 use super::last_writes::{is_last, leaves_early};
 use super::returned::{declaration_of, is_fixed, success_type};
@@ -22,7 +22,15 @@ pub(in crate::queries::code) fn outcome_of<'a>(scope: &Scope<'a>) -> Option<(Out
     let statements = &scope.function.body.stmts[..];
     let Some(Stmt::Expr(tail, None)) = statements.last() else { return None };
     let shape = Shape::of(scope)?;
-    let mut trace = Trace { scope, statements, at: statements.len() - 1, shape, mapped: None, written: None };
+    let mut trace = Trace {
+        scope,
+        statements,
+        at: statements.len() - 1,
+        outermost: None,
+        shape,
+        mapped: None,
+        written: None,
+    };
     let call = trace.follow(tail)?;
     trace.finish(call)
 }
@@ -68,6 +76,8 @@ struct Trace<'a, 'b> {
     statements: &'a [Stmt],
     /// The index of the statement with the current expression.
     at: usize,
+    /// The index of the body's statement with the transaction's closure that `statements` are in.
+    outermost: Option<usize>,
     shape: Shape,
     /// The fields of a row that the function has moved into its own type.
     mapped: Option<Vec<(String, Value)>>,
@@ -94,6 +104,11 @@ impl<'a> Trace<'a, '_> {
             }
             Expr::MethodCall(call) => match &*name_of(&call.method) {
                 name if ABSENCE_ADAPTERS.contains(&name) => self.follow(&call.receiver),
+                "transaction"
+                    if !self.scope.index.source.functions.iter().any(|own| own.name == "transaction") =>
+                {
+                    self.follow_transaction(call)
+                }
                 "collect" if self.shape.row.is_in_list() => self.follow_iterator(&call.receiver),
                 "map" if !self.shape.row.is_in_list() => {
                     self.map_with(call.args.first()?)?;
@@ -103,6 +118,28 @@ impl<'a> Trace<'a, '_> {
             },
             Expr::Call(_) => Some(expr),
             _ => None,
+        }
+    }
+
+    /// The `transaction` of an ORM returns what its closure does.
+    fn follow_transaction(&mut self, call: &'a ExprMethodCall) -> Option<&'a Expr> {
+        let Expr::Closure(closure) = call.args.first()? else { return None };
+        let future = wrapped_in(&closure.body, "pin");
+        let body = future
+            .or_else(|| Some(&call_of(&closure.body, "scope_boxed")?.receiver))
+            .unwrap_or(&closure.body);
+        self.outermost.get_or_insert(self.at);
+        self.statements = match body {
+            Expr::Block(syn::ExprBlock { block, .. }) | Expr::Async(syn::ExprAsync { block, .. }) => {
+                &block.stmts
+            }
+            _ => &[],
+        };
+        self.at = self.statements.len().saturating_sub(1);
+        match self.statements.last() {
+            Some(Stmt::Expr(tail, None)) => self.follow(tail),
+            Some(_) => None,
+            None => self.follow(body),
         }
     }
 
@@ -202,7 +239,9 @@ impl<'a> Trace<'a, '_> {
             Expr::Call(call) => (&path_of(&call.func)?.segments.last()?.ident, Vec::from_iter(&call.args)),
             _ => return None,
         };
-        if leaves_early(&self.statements[self.at..], self.shape.is_fallible) {
+        let statements = &self.scope.function.body.stmts;
+        let at = self.outermost.unwrap_or(self.at);
+        if leaves_early(&statements[at..], self.shape.is_fallible) {
             return None;
         }
         if let Some(written) = type_argument_of(call) {
@@ -210,14 +249,27 @@ impl<'a> Trace<'a, '_> {
         }
         let Shape { row, is_fallible, is_optional } = self.shape;
         let is_list = row.is_in_list();
-        let is_final =
-            is_fallible && !is_optional && !is_list && is_last(self.statements, self.at, &arguments);
+        let is_final = is_fallible
+            && !is_optional
+            && !is_list
+            && is_last(statements, at, if self.outermost.is_some() { &[] } else { &arguments });
+        let first = self.scope.field_of(row.clone(), &Member::from(0)).filter(|_| self.mapped.is_none());
+        let fields_of_first = first.map(|first| self.scope.fields_of(&first)).unwrap_or_default();
         let (row_type, fields, row) = match self.mapped {
             Some(fields) => (self.written.unwrap_or(Type::Other), fields, None),
             None => (row.of_type.clone(), self.scope.fields_of(&row), Some(row)),
         };
         Some((
-            Outcome { at: name.span().start(), callee: None, row_type, row, fields, is_list, is_final },
+            Outcome {
+                at: name.span().start(),
+                callee: None,
+                row_type,
+                row,
+                fields,
+                fields_of_first,
+                is_list,
+                is_final,
+            },
             call,
         ))
     }

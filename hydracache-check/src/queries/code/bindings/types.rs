@@ -119,6 +119,9 @@ impl<'a> Scope<'a> {
     }
 
     pub(super) fn field_of(&self, mut value: Value, member: &Member) -> Option<Value> {
+        if std::mem::take(&mut value.changed).contains(&name_of_member(member)) {
+            return None;
+        }
         if let (Type::Tuple(elements), Member::Unnamed(position)) = (&value.of_type, member) {
             value.of_type = elements.get(position.index as usize)?.clone();
         } else {

@@ -36,7 +36,14 @@ impl Scope<'_> {
         };
         let of_type = self.type_of(self.function.module, written)?;
         let argument = Some((position, of_type.clone()));
-        let whole = Value { path: Vec::new(), of_type, argument, visible_in: Vec::new(), conversion: None };
+        let whole = Value {
+            path: Vec::new(),
+            of_type,
+            argument,
+            visible_in: Vec::new(),
+            conversion: None,
+            changed: Vec::new(),
+        };
         let mut held = match pattern {
             Some(pattern) => self.held_in(pattern, whole),
             None => vec![("self".to_owned(), whole)],
@@ -88,6 +95,9 @@ impl Scope<'_> {
             (Pat::Ident(variable), _) if variable.mutability.is_none() && is_written_out(&variable.ident) => {
                 vec![(name_of(&variable.ident), value)]
             }
+            (Pat::Ident(variable), _) if is_written_out(&variable.ident) => Vec::from_iter(
+                self.partly_held(variable, value).map(|value| (name_of(&variable.ident), value)),
+            ),
             (
                 Pat::Guard(syn::PatGuard { pat: inner, .. })
                 | Pat::Paren(syn::PatParen { pat: inner, .. })
@@ -161,7 +171,7 @@ impl Scope<'_> {
 
 /// Whether the name does not come from a macro's definition, whose tokens have the span of the call's `!`. A
 /// macro's own variable may have the name of an argument, without hiding it.
-pub(in crate::queries::code) fn is_written_out(name: &Ident) -> bool {
+pub(in crate::queries) fn is_written_out(name: &Ident) -> bool {
     let span = name.span();
     // The width is cheaper to get than the text.
     span.end().column > span.start().column + 1 || span.source_text().as_deref() != Some("!")

@@ -5,7 +5,7 @@ mod structs;
 mod tables;
 mod writes;
 
-pub(super) use self::structs::row_table;
+pub(super) use self::structs::{column_of, foreign_key, key_of_struct, row_table, rust_name};
 pub(super) use self::tables::declare_tables;
 use super::catalog::{Catalog, Library};
 use super::findings::Part;

@@ -37,7 +37,7 @@ pub(super) fn changed_columns(flow: &mut Flow<'_>, row: &Value) -> Option<Vec<St
     }
     let table = &catalog.tables[row_table(catalog, row)?];
     // The derive skips the struct's primary key, which need not be the table's.
-    let key = attributes::lists(&item.attrs, "primary_key").pop().unwrap_or_else(|| vec!["id".to_owned()]);
+    let key = key_of_struct(item);
     flow.in_scope(Scope::of_struct(module, item), |flow| {
         let mut columns = Vec::new();
         for field in &item.fields {
@@ -91,7 +91,7 @@ pub(super) fn base_query(flow: &mut Flow<'_>, row: &Value) -> Option<Value> {
 }
 
 /// The column in the `belongs_to` of `child` that refers to `parent`.
-pub(super) fn foreign_key(catalog: &Catalog<'_>, child: &Value, parent: &Value) -> Option<String> {
+pub(crate) fn foreign_key(catalog: &Catalog<'_>, child: &Value, parent: &Value) -> Option<String> {
     let Value::Own(path, _) = child else { return None };
     let mut associations = attributes::lists(&catalog.struct_at(path)?.1.attrs, "belongs_to");
     if let Value::Own(parent, _) = parent
@@ -107,10 +107,14 @@ pub(super) fn foreign_key(catalog: &Catalog<'_>, child: &Value, parent: &Value) 
     catalog.tables[row_table(catalog, child)?].columns.get(&name).cloned()
 }
 
-fn rust_name(field: &syn::Field) -> Option<String> {
+pub(crate) fn key_of_struct(item: &syn::ItemStruct) -> Vec<String> {
+    attributes::lists(&item.attrs, "primary_key").pop().unwrap_or_else(|| vec!["id".to_owned()])
+}
+
+pub(crate) fn rust_name(field: &syn::Field) -> Option<String> {
     attributes::text(&field.attrs, "column_name").or_else(|| field.ident.as_ref().map(name_of))
 }
 
-fn column_of<'a>(table: &'a Table, field: &syn::Field) -> Option<&'a str> {
+pub(crate) fn column_of<'a>(table: &'a Table, field: &syn::Field) -> Option<&'a str> {
     table.columns.get(&rust_name(field)?).map(String::as_str)
 }

@@ -53,8 +53,10 @@ fn table(input: ParseStream<'_>) -> syn::Result<(String, Table)> {
     }
     let body;
     syn::braced!(body in input);
-    let columns = body.parse_terminated(column, Token![,])?.into_iter().collect();
-    let mut table = Table { library: Library::Diesel, name: sql_name, columns, ..Table::default() };
+    let columns = body.parse_terminated(column, Token![,])?;
+    let order = columns.iter().map(|(_, name)| name.clone()).collect();
+    let columns = columns.into_iter().collect();
+    let mut table = Table { library: Library::Diesel, name: sql_name, columns, order, ..Table::default() };
     table.key = key.iter().filter_map(|name| table.columns.get(name).cloned()).collect();
     Ok((name, table))
 }

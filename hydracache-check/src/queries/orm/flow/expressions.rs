@@ -13,6 +13,9 @@ impl Flow<'_> {
         if let Value::Columns(columns) = &value {
             for column in columns {
                 self.findings.mention(column, self.clause == Clause::Filter);
+                if self.clause != Clause::Selection {
+                    self.findings.decide_by(column, self.clause == Clause::Order);
+                }
             }
         }
         if let Value::Own(path, _) = &value {

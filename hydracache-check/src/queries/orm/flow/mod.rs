@@ -20,6 +20,7 @@ use syn::{FnArg, Stmt};
 pub(crate) use self::call_site::{Call, Connection, Method, Usage};
 use self::callees::Callees;
 pub(crate) use self::library::Orm;
+use super::bindings::Trace;
 use super::catalog::{Catalog, Scope};
 use super::findings::Findings;
 use super::value::Value;
@@ -35,6 +36,7 @@ pub(crate) struct Flow<'a> {
     pub(crate) scope: Scope<'a>,
     pub(crate) findings: Findings,
     pub(crate) callees: Callees,
+    pub(super) trace: Trace,
     /// Whether the function, or one that it calls, has SQL in a string that a variable may hold.
     pub(crate) has_sql_strings: bool,
     pub(crate) function: &'a Function,
@@ -50,6 +52,8 @@ pub(crate) struct Flow<'a> {
 enum Clause {
     Unknown,
     Filter,
+    Selection,
+    Order,
     Other,
 }
 
@@ -68,6 +72,7 @@ impl<'a> Flow<'a> {
             scope: Scope::of_function(function),
             findings,
             callees: Callees::default(),
+            trace: Trace::default(),
             has_sql_strings: false,
             orms,
             function,

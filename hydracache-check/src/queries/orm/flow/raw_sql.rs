@@ -17,6 +17,7 @@ impl Flow<'_> {
     pub(crate) fn fragment(&mut self, sql: &Value) -> Value {
         // A column in a string has no table, so it may belong to any in the function.
         self.findings.has_unknown_columns = true;
+        self.findings.has_fragment = true;
         let Value::Text(text) = sql else {
             self.findings.unknown_read("an SQL fragment");
             return Value::Expression;

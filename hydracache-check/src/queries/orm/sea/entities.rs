@@ -100,6 +100,9 @@ fn add_field(table: &mut Table, field: &syn::Field, case: Option<&str>) {
     if attributes::has(&field.attrs, "primary_key") {
         table.key.push(sql_name.clone());
     }
+    if attributes::has(&field.attrs, "save_as") || attributes::has(&field.attrs, "select_as") {
+        table.cast_columns.insert(sql_name.clone());
+    }
     table.columns.insert(spelling(&variant), sql_name.clone());
     table.columns.insert(spelling(&name), sql_name);
 }

@@ -15,6 +15,7 @@ pub(super) use self::entities::declare_entities;
 pub(super) use self::hooks::{declare_hooks, is_hook};
 pub(super) use self::migrations::{declare_migrations, has_migrations};
 pub(super) use self::relations::declare_relations;
+pub(super) use self::writes::is_model_write;
 use super::catalog::{Catalog, Library};
 use super::flow::{Call, Flow, Method, Orm};
 use super::value::{ActiveModel, Verb};
@@ -141,7 +142,7 @@ fn spelling(name: &str) -> String {
 }
 
 /// The SQL name of a field or variant, or `*` if the entity does not show it.
-fn sql_name<'a>(catalog: &'a Catalog<'_>, table: TableId, name: &str) -> &'a str {
+pub(super) fn sql_name<'a>(catalog: &'a Catalog<'_>, table: TableId, name: &str) -> &'a str {
     catalog.tables[table].columns.get(&spelling(name)).map_or(ALL, String::as_str)
 }
 

@@ -1,0 +1,133 @@
+//! Where a function's result has the rows of a query, or the row of a write.
+
+use super::{diesel, facts, sea_orm};
+use crate::project::assert_cases;
+
+/// `function` is a return type and a body.
+fn with_diesel(function: &str) -> String {
+    let types = "#[derive(Queryable)] struct Swapped { code: i64, id: i64 }
+        #[derive(Queryable)] struct Shifted { #[diesel(deserialize_as = Plus)] id: i64 }
+        struct ByHand { id: i64 }";
+    let function = function.replace("OF_TOPIC", "posts::table.filter(posts::topic_id.eq(a))");
+    facts(&format!("{} {types} fn f(a: i64, many: &[Topic]) -> {function}", diesel::TYPES), &["returns"])
+}
+
+fn with_sea_orm(function: &str) -> String {
+    let types = "#[derive(FromQueryResult)] struct Line { id: i64, forum: i64 }";
+    let function = function.replace("OF_TOPIC", "Post::find().filter(Column::TopicId.eq(a))");
+    facts(&format!("{} {types} async fn f(a: i64) -> {function}", sea_orm::TYPES), &["returns"])
+}
+
+#[test]
+fn a_plain_query_of_diesel_returns_its_rows() {
+    let cases = [
+        (
+            "Result<Vec<Post>> { OF_TOPIC.order(posts::rank).load(c) }",
+            "returns all of posts:result.*.id by topic_id",
+        ),
+        (
+            "Result<Vec<Post>> { OF_TOPIC.select(Post::as_select()).order(posts::rank).limit(9).load(c) }",
+            "returns page of posts:result.*.id by rank+topic_id",
+        ),
+        ("Result<Post> { OF_TOPIC.first(c) }", "returns page of posts:result.id by topic_id"),
+        (
+            "Result<Post> { posts::table.filter(posts::code.eq(a)).first(c) }",
+            "returns all of posts:result.id by code",
+        ),
+        (
+            "Result<Vec<Swapped>> { OF_TOPIC.select((posts::id, posts::code)).load(c) }",
+            "returns all of posts:result.*.code by topic_id",
+        ),
+        ("Result<Vec<Shifted>> { OF_TOPIC.select((posts::id,)).load(c) }", ""),
+        ("Result<Vec<ByHand>> { OF_TOPIC.load(c) }", ""),
+        ("Result<Vec<Post>> { posts::table.load(c) }", ""),
+        ("Result<Vec<Post>> { OF_TOPIC.distinct_on(posts::rank).load(c) }", ""),
+        ("Result<Vec<(i64, i64)>> { OF_TOPIC.select((posts::id, count_star())).load(c) }", ""),
+        (
+            "Result<Vec<Post>> { OF_TOPIC.filter(posts::code.eq_any(topics::table.select(topics::id))).load(c) }",
+            "",
+        ),
+        ("Result<Vec<Post>> { let mut all = OF_TOPIC.load(c)?; all.pop(); Ok(all) }", ""),
+    ];
+    assert_cases(&cases, with_diesel);
+}
+
+#[test]
+fn a_plain_query_of_sea_orm_returns_its_rows() {
+    let cases = [
+        (
+            "Result<Vec<post::Model>> { OF_TOPIC.all(db).await }",
+            "returns all of posts:result.*.id by topic_id",
+        ),
+        (
+            "Result<Vec<post::Model>> { OF_TOPIC.order_by_asc(Column::Code).paginate(db, 9).fetch_page(1).await }",
+            "returns page of posts:result.*.id by code+topic_id",
+        ),
+        (
+            "Result<Vec<(post::Model, Option<topic::Model>)>> { OF_TOPIC.find_also_related(topic::Entity).all(db).await }",
+            "returns all of posts:result.*.0.id by topic_id, returns all of topics:result.*.0.topic_id by id",
+        ),
+        (
+            "Result<Vec<post::Model>> { OF_TOPIC.left_join(topic::Entity).filter(topic::Column::Id.is_null()).all(db).await }",
+            "returns all of posts:result.*.id by topic_id",
+        ),
+        (
+            "Result<Vec<Line>> { OF_TOPIC.into_model().all(db).await }",
+            "returns all of posts:result.*.id by topic_id",
+        ),
+        (r#"Result<Vec<Line>> { OF_TOPIC.column_as(Column::Code, "id").into_model().all(db).await }"#, ""),
+        (
+            r#"Result<Vec<Line>> { OF_TOPIC.column_as(Column::Id.count(), "forum").into_model().all(db).await }"#,
+            "",
+        ),
+        (
+            "Result<Vec<post::Model>> { OF_TOPIC.join(JoinType::RightJoin, post::Relation::Topic.def()).all(db).await }",
+            "",
+        ),
+        ("Result<Vec<post::Model>> { OF_TOPIC.group_by(Column::Editor).all(db).await }", ""),
+    ];
+    assert_cases(&cases, with_sea_orm);
+}
+
+const TOPIC: &str = "returns topics.forum:result.forum, returns topics.id:result.id";
+
+#[test]
+fn a_write_of_diesel_returns_its_only_row() {
+    let cases = [
+        ("insert_into(topics::table).values(topics::forum.eq(a)).get_result(c)", TOPIC),
+        ("update(topics::table.find(a + 1)).set(topics::forum.eq(1)).get_result(c)", TOPIC),
+        (
+            "c.transaction(|c| { g()?; let old = delete(topics::table.find(a)).get_result(c)?; g()?; Ok(old) })",
+            TOPIC,
+        ),
+        ("insert_into(topics::table).values(many).get_result(c)", ""),
+        ("update(topics::table.filter(topics::forum.eq(a))).set(topics::forum.eq(1)).get_result(c)", ""),
+        ("let old = delete(topics::table.find(a)).get_result(c)?; g()?; Ok(old)", ""),
+        ("let old = c.transaction(|c| delete(topics::table.find(a)).get_result(c))?; g()?; Ok(old)", ""),
+    ];
+    assert_cases(&cases, |body| {
+        with_diesel(&format!("Result<Topic> {{ use diesel::{{delete, insert_into, update}}; {body} }}"))
+    });
+}
+
+#[test]
+fn a_write_of_sea_orm_returns_its_only_row() {
+    let cases = [
+        ("Result<topic::Model> { NEW.insert(db).await }", TOPIC),
+        (
+            "Result<topic::Model> { db.transaction(|tx| Box::pin(async move { NEW.update(tx).await })).await }",
+            TOPIC,
+        ),
+        (
+            "Result<i64> { Ok(topic::Entity::insert(NEW).exec(db).await?.last_insert_id) }",
+            "returns topics.id:result",
+        ),
+        ("Result<i64> { Ok(topic::Entity::insert(NEW).on_conflict(x).exec(db).await?.last_insert_id) }", ""),
+        (
+            "Result<topic::Model> { NEW.insert(db).await }
+            impl ActiveModelBehavior for topic::ActiveModel { async fn after_save() {} }",
+            "",
+        ),
+    ];
+    assert_cases(&cases, |function| with_sea_orm(&function.replace("NEW", "topic::ActiveModel::new()")));
+}
