@@ -21,6 +21,7 @@ mod programs;
 mod project;
 mod pruning;
 mod questions;
+mod rows;
 mod rules;
 mod schema;
 mod scripts;

@@ -31,10 +31,9 @@ fn attributes(copy: &Checkout) -> Vec<String> {
 #[test]
 fn the_computed_tags_need_no_change() {
     let copy = copy(&[], &[]);
-    assert_eq!(
-        copy.prune().unwrap().trim(),
-        "compared the tables of 2 reads and 3 writes; the audit compares ids"
-    );
+    let report = copy.prune().unwrap();
+    let summary = report.split("\n\n").next();
+    assert_eq!(summary, Some("compared the tables of 2 reads and 3 writes; the audit compares ids"));
     assert_eq!(copy.linked_text(), LETTERS);
 }
 

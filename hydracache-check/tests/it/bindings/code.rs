@@ -99,7 +99,7 @@ fn a_value_that_may_be_another_has_no_binding() {
         "match other { Left(a) | Right(a) => RUN(a) }",
         "match other { x @ Some(a) => RUN(a) }",
         "select! { a = next() => RUN(a) }",
-        "RUN(a as i32)",
+        "RUN(a as f64)",
         "RUN(a.into())",
         "RUN(a.abs())",
         "RUN(maybe.unwrap_or(b))",

@@ -1,7 +1,9 @@
 //! Which column must equal which argument. An empty expectation is a refusal: the tag stays coarse.
 
 mod code;
+mod keys;
 mod results;
+mod rows;
 mod sql;
 
 use crate::project::Project;
@@ -20,11 +22,15 @@ const SCHEMA: &str = "
 
 /// What the function `f` can prove, in a program with further migrations.
 fn proved_with(migrations: &str, code: &str) -> String {
+    let mut facts = all_facts(migrations, code);
+    facts.retain(|fact| !fact.starts_with("returns"));
+    facts.join(", ")
+}
+
+fn all_facts(migrations: &str, code: &str) -> Vec<String> {
     let project = Project::of(&[("1.sql", SCHEMA), ("2.sql", migrations), ("lib.rs", code)]);
     let mut all = project.alone().bindings();
-    let mut facts = all.remove("f").or_else(|| all.remove("Like::f")).expect("a statement");
-    facts.retain(|fact| !fact.starts_with("returns"));
-    Vec::from_iter(facts).join(", ")
+    Vec::from_iter(all.remove("f").or_else(|| all.remove("Like::f")).expect("a statement"))
 }
 
 fn proved(code: &str) -> String {

@@ -28,6 +28,7 @@ fn the_result_may_come_from_the_database_or_from_the_function() {
         "query(ADD).execute(db).await.map(|done| done.last_insert_rowid())",
         r#"let done = query(ADD).execute(db).await.context("a")?; info!("b"); Ok(done.last_insert_rowid())"#,
         "query_scalar(KEY).fetch_one(db).await",
+        "add().await",
         "if bad { return Err(e); } let (id,): (i64,) = query_as(KEY).fetch_one(db).await?; Ok(id)",
         r#"Ok(query!("insert into topics (title) values ('') returning id").fetch_one(db).await?.id)"#,
         "let id = next(); query(GIVEN).bind(id).execute(db).await?; Ok(id)",
@@ -61,7 +62,7 @@ fn nothing_may_fail_after_the_commit() {
 fn the_result_must_be_the_key_of_the_only_new_row() {
     let bodies = [
         "if known { return Ok(0); } query_scalar(KEY).fetch_one(db).await",
-        "add().await",
+        "add().await?; add().await",
         "let mut insert = query_scalar(KEY).bind(title); insert = other(); insert.fetch_one(db).await",
         "let insert = query_scalar(KEY); if c { other(insert); return Err(e); } insert.fetch_one(db).await",
         "query(KEY).execute(db).await?; query_scalar(KEY).fetch_one(db).await",

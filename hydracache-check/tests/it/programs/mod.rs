@@ -16,6 +16,8 @@ mod harbour;
 pub(crate) mod harbour_fixed;
 mod lamps;
 mod letters;
+mod library;
+mod library_fixed;
 mod lookups;
 mod nested;
 mod offers;

@@ -15,6 +15,10 @@ pub(super) fn query(_sql: &str) -> Query {
     Query
 }
 
+pub(super) fn query_as(_sql: &str) -> Query {
+    Query
+}
+
 pub(super) fn query_scalar(_sql: &str) -> Query {
     Query
 }

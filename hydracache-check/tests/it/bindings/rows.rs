@@ -1,0 +1,111 @@
+//! When a function returns the keys of a query's rows, or the row that it has written.
+
+use super::all_facts;
+use crate::project::assert_cases;
+
+const VIEWS: &str = "create view recent as select id, topic_id, body from posts where author > 0 order by id;
+    create view best as select * from posts order by author limit 2;
+    create view lonely as select p.*, l.fan from posts p left join likes l on l.post_id = p.id";
+const PRELUDE: &str = r#"
+    #[derive(FromRow)] struct Post { id: i64, topic_id: i64, body: String }
+    struct Card { post: i64 }
+    impl From<Post> for Card { fn from(row: Post) -> Self { Self { post: row.id } } }
+    const LIST: &str = "select * from posts where topic_id = 1";
+    const EDIT: &str = "update posts set body = '' where id = 1 returning topic_id";
+    async fn list(db: Db) -> Result<Vec<Post>> { query_as(LIST).fetch_all(db).await }
+    async fn edit(db: Db) -> Result<Post> { query_as(EDIT).fetch_one(db).await }"#;
+
+fn returned(signature: &str, body: &str) -> String {
+    let facts = all_facts(VIEWS, &format!("{PRELUDE} async fn f{signature} {{ {body} }}"));
+    facts.iter().filter_map(|fact| fact.strip_prefix("returns ")).collect::<Vec<_>>().join(", ")
+}
+
+#[test]
+fn only_a_plain_select_has_the_keys_of_its_rows() {
+    let cases = [
+        ("* from posts where topic_id = 1 order by body", "all of posts:result.*.id by topic_id"),
+        ("* from posts order by body limit 9", "page of posts:result.*.id by body"),
+        ("id, author as a from posts order by a limit 9", "page of posts:result.*.id by author"),
+        ("* from posts where id = 1 limit 1", "all of posts:result.*.id by id"),
+        (
+            "p.* from posts p join topics t on t.id = p.topic_id where forum = 1",
+            "all of posts:result.*.id by topic_id, all of topics:result.*.topic_id by forum+id",
+        ),
+        (
+            "p.id, o.body from posts p left join posts o on o.id = p.author where p.topic_id = 1",
+            "all of posts:result.*.id by author+topic_id",
+        ),
+        ("* from recent where topic_id = 1", "all of posts:result.*.id by author+id+topic_id"),
+        ("* from posts", ""),
+        ("* from posts order by 2 limit 9", ""),
+        ("distinct id from posts where author = 1", ""),
+        ("id, count(*) from posts where author = 1", ""),
+        ("id, sum(author) over () from posts where author = 1", ""),
+        ("id, unnest(body) from posts where author = 1", ""),
+        ("id from posts where author = 1 group by body", ""),
+        ("id from posts where author < (select max(author) from posts)", ""),
+        ("id from posts where author = 1 union select 1", ""),
+        ("* from posts p join topics t on t.id = p.author where forum = 1", ""),
+        ("p.id, t.id::text from posts p join topics t on t.id = p.author where forum = 1", ""),
+        ("p.* from posts p left join likes l on l.post_id = p.id where coalesce(l.fan, 0) = 0", ""),
+        ("p.* from posts p right join topics t on t.id = p.topic_id where forum = 1", ""),
+        ("* from best where topic_id = 1", ""),
+        ("* from lonely where fan is null", ""),
+    ];
+    assert_cases(&cases, |sql| {
+        returned("() -> Result<Vec<Post>>", &format!("query_as(\"select {sql}\").fetch_all(db).await"))
+    });
+}
+
+#[test]
+fn the_function_must_return_each_row() {
+    let cases = [
+        ("Result<Vec<Post>> => list(db).await", "all of posts:result.*.id by topic_id"),
+        ("Vec<Post> => let all = list(db).await.unwrap(); all", "all of posts:result.*.id by topic_id"),
+        (
+            "Result<Option<Post>> => query_as(LIST).fetch_optional(db).await",
+            "page of posts:result.id by topic_id",
+        ),
+        (
+            "Result<Vec<Card>> => Ok(list(db).await?.into_iter().map(Card::from).collect())",
+            "all of posts:result.*.post by topic_id",
+        ),
+        (
+            "Result<Vec<Card>> => let rows: Vec<Post> = query_as(LIST).fetch_all(db).await?;
+                Ok(rows.iter().map(|row| Card { post: row.id }).collect())",
+            "all of posts:result.*.post by topic_id",
+        ),
+        (
+            "Result<Vec<Card>> => Ok(list(db).await?.iter().map(|row| Card { post: row.id + 1 }).collect())",
+            "",
+        ),
+        ("Result<Vec<Post>> => Ok(list(db).await?.into_iter().filter(is_public).collect())", ""),
+        ("Result<Vec<Post>> => let mut all = list(db).await?; all.pop(); Ok(all)", ""),
+        ("Result<Vec<Post>> => let all = list(db).await?; if odd(&all) { return Ok(vec![]); } Ok(all)", ""),
+        ("Result<Vec<Post>> => list(db).await?; list(db).await", ""),
+        ("Vec<Post> => list(db).await.unwrap_or_default()", ""),
+        ("Option<Vec<Post>> => let all = list(db).await.unwrap(); valid(&all)?; Some(all)", ""),
+    ];
+    assert_cases(&cases, |case| {
+        let (output, body) = case.split_once(" => ").expect("a type and a body");
+        returned(&format!("() -> {output}"), body)
+    });
+    assert_eq!(returned("(result: i64) -> Result<Vec<Post>>", "list(db).await"), "");
+}
+
+#[test]
+fn a_write_of_one_row_has_the_columns_that_it_returns() {
+    let cases = [
+        ("update posts set body = '' where id = 1 returning topic_id", "posts.topic_id:result.topic_id"),
+        ("delete from posts where id = 1 returning author as topic_id", "posts.author:result.topic_id"),
+        ("update posts set body = '' where author = 1 returning topic_id", ""),
+        ("update posts set body = '' where id = 1 returning old.topic_id", ""),
+        ("insert into posts (body) values ('a'), ('b') returning topic_id", ""),
+    ];
+    assert_cases(&cases, |sql| {
+        returned("() -> Result<Post>", &format!("query_as({sql:?}).fetch_one(db).await"))
+    });
+    assert_eq!(returned("() -> Result<i64>", "Ok(edit(db).await?.topic_id)"), "posts.topic_id:result");
+    assert_eq!(returned("() -> Result<Post>", "let post = edit(db).await?; log().await?; Ok(post)"), "");
+    assert_eq!(returned("() -> Result<Option<Post>>", "query_as(EDIT).fetch_optional(db).await"), "");
+}
