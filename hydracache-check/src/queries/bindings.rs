@@ -62,8 +62,10 @@ pub(crate) type Operands = foldhash::HashMap<*const syn::Expr, Operand>;
 pub(crate) struct Operand {
     pub(crate) value: Value,
     /// The type and the fields of an ORM's model, or of each model in a list.
-    pub(crate) row: Option<(ItemPath, Vec<(String, Value)>)>,
+    pub(crate) row: Option<Row>,
 }
+
+pub(crate) type Row = (ItemPath, Vec<(String, Value)>);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(crate) enum Conversion {

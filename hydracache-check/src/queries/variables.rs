@@ -250,7 +250,7 @@ impl<'a> Visit<'a> for Variables<'a> {
                 variables.visit_block(&each.body);
             }),
             Expr::While(_) | Expr::Closure(_) => {
-                self.in_scope(|variables| visit::visit_expr(variables, expr))
+                self.in_scope(|variables| visit::visit_expr(variables, expr));
             }
             _ => visit::visit_expr(self, expr),
         }
@@ -280,7 +280,7 @@ impl<'a> Visit<'a> for Variables<'a> {
         match self.owner_of(&call.receiver) {
             Some((variable, None)) => variable.methods.push(name),
             Some((variable, Some(_))) if variable.is_mutable && !only_reads(&name) => {
-                self.lend(&call.receiver)
+                self.lend(&call.receiver);
             }
             _ => {}
         }

@@ -3,7 +3,7 @@
 use syn::Expr;
 
 use super::types::derives;
-use crate::queries::bindings::{ELEMENT, Operand, Operands, Type, Value};
+use crate::queries::bindings::{ELEMENT, Operand, Operands, Row, Type, Value};
 use crate::queries::code::scope::Scope;
 
 /// The derives with which an ORM takes values from a struct's fields.
@@ -20,7 +20,7 @@ impl Scope<'_> {
     }
 
     /// The type and the fields of a struct, or of each struct in a list.
-    fn row_of(&self, mut value: Value) -> Option<(Vec<String>, Vec<(String, Value)>)> {
+    fn row_of(&self, mut value: Value) -> Option<Row> {
         if let Type::List(element) = value.of_type {
             value.of_type = *element;
             value.path.push(ELEMENT.to_owned());

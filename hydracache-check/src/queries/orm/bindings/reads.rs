@@ -96,7 +96,7 @@ impl<'a> Prover<'a> {
                 ("filter", [condition]) => terms.extend(self.terms(condition)),
                 ("find", [key]) => terms.extend(self.terms_of_key(table, key)),
                 (name, [key]) if name.starts_with("filter_by_") => {
-                    terms.extend(self.terms_by(table, name, key))
+                    terms.extend(self.terms_by(table, name, key));
                 }
                 _ => {}
             }
