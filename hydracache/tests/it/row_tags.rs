@@ -79,7 +79,7 @@ fn by_slug(slug: &str) -> Result<Option<Post>, String> {
 
 #[cached(tags = ["posts.id:{result.id.0}", "posts.slug:{slug}"])]
 fn by_alias(slug: &str) -> Found {
-    Ok(slug.parse().ok().map(post))
+    by_slug::uncached(slug)
 }
 
 #[hydracache::test]

@@ -13,8 +13,9 @@ struct Row {
 type Query<T> = Result<T, String>;
 
 #[cached(for row in result.iter() { tags = ["row:{row.id as i64}", "row:{row.parent as i32}"] })]
-fn behind_an_alias() -> Query<Option<Arc<Vec<Row>>>> {
-    Ok(Some(Arc::new(vec![Row { id: 1, parent: None }])))
+fn behind_an_alias(id: &str) -> Query<Option<Arc<Vec<Row>>>> {
+    let id = id.parse().map_err(|_| "not a number")?;
+    Ok(Some(Arc::new(vec![Row { id, parent: None }])))
 }
 
 #[cached(tags = ["row:{result.id}"], handle = none)]
@@ -60,7 +61,7 @@ impl Rows for Table {
 
 #[hydracache::test]
 async fn each_form_runs() {
-    assert!(behind_an_alias().is_ok());
+    assert!(behind_an_alias("1").is_ok());
     assert!(with_source(1).value.is_some());
     assert_eq!(generic(vec![1]), [(1, true)]);
     assert_eq!(over_an_argument(&["row".to_owned()], 1), 1);
