@@ -56,7 +56,9 @@ pub(super) fn key_of<'a>(program: &Program<'a>, read: FunctionId, used: &Use) ->
     // The entries of a bulk read are parts of its result.
     let attribute = program.source.attribute(&program.source.functions[read], "cached")?;
     let is_bulk = options(attribute).iter().any(|option| is_named(option, "bulk"));
-    if is_bulk || program.owner_of_entries(read) != read || !is_plain_name(name) {
+    // A cached error would depend on every tag.
+    let caches_errors = program.reads[&read].site.settings().iter().any(|(name, _)| *name == "errors");
+    if is_bulk || caches_errors || program.owner_of_entries(read) != read || !is_plain_name(name) {
         return None;
     }
     Some((name, program.row_key_in(read, binding)?))

@@ -117,6 +117,13 @@ impl Binding {
         self
     }
 
+    /// For an insert. SQLite generates a key instead of `NULL`, and MySQL also instead of 0.
+    pub(super) fn may_be_replaced(&self, schema: &Schema, table: &str, column: &str) -> bool {
+        let Some(table) = schema.tables.get(table) else { return true };
+        let is_optional = self.values.iter().any(|value| matches!(value.of_type, Type::Optional(_)));
+        table.types.of(column) == ColumnType::AutoIncrement || (is_optional && table.key == [column])
+    }
+
     fn has_text(&self) -> bool {
         self.values.iter().any(|value| value.of_type.id() == Some(Id::Text))
     }

@@ -84,3 +84,11 @@ fn prune_removes_a_loop_that_nothing_needs() {
         "for each in result.iter() { tags = [\"novels.id:{each.0}\"] })]\nfn on_rack",
     );
 }
+
+#[test]
+fn a_helper_with_an_exact_tag_does_not_cover_a_statement_without_an_id() {
+    let caller =
+        r#"fn donate() { query("insert into novels (rack) values (?)").bind(1).execute(); acquire(7); }"#;
+    let report = Checkout::of("library_fixed", &format!("{FIXED}{caller}"), &[]).check().unwrap_err();
+    assert_contains(&report, "`newest`");
+}

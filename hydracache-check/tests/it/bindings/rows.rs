@@ -5,7 +5,10 @@ use crate::project::assert_cases;
 
 const VIEWS: &str = "create view recent as select id, topic_id, body from posts where author > 0 order by id;
     create view best as select * from posts order by author limit 2;
-    create view lonely as select p.*, l.fan from posts p left join likes l on l.post_id = p.id";
+    create view lonely as select p.*, l.fan from posts p left join likes l on l.post_id = p.id;
+    create table notes (id integer primary key, topic_id int, is_hidden bool);
+    create policy shown on notes using (not is_hidden);
+    create function can_see(post int) returns bool as $$ select true $$ language sql";
 const PRELUDE: &str = r#"
     #[derive(FromRow)] struct Post { id: i64, topic_id: i64, body: String }
     struct Card { post: i64 }
@@ -13,6 +16,7 @@ const PRELUDE: &str = r#"
     const LIST: &str = "select * from posts where topic_id = 1";
     const EDIT: &str = "update posts set body = '' where id = 1 returning topic_id";
     async fn list(db: Db) -> Result<Vec<Post>> { query_as(LIST).fetch_all(db).await }
+    async fn one(db: Db) -> Result<Post> { query_as("select * from posts where id = 1").fetch_one(db).await }
     async fn edit(db: Db) -> Result<Post> { query_as(EDIT).fetch_one(db).await }"#;
 
 fn returned(signature: &str, body: &str) -> String {
@@ -49,6 +53,8 @@ fn only_a_plain_select_has_the_keys_of_its_rows() {
         ("p.id, t.id::text from posts p join topics t on t.id = p.author where forum = 1", ""),
         ("p.* from posts p left join likes l on l.post_id = p.id where coalesce(l.fan, 0) = 0", ""),
         ("p.* from posts p right join topics t on t.id = p.topic_id where forum = 1", ""),
+        ("* from notes where topic_id = 1", ""),
+        ("* from posts where can_see(id)", ""),
         ("* from best where topic_id = 1", ""),
         ("* from lonely where fan is null", ""),
     ];
@@ -84,6 +90,8 @@ fn the_function_must_return_each_row() {
         ("Result<Vec<Post>> => let all = list(db).await?; if odd(&all) { return Ok(vec![]); } Ok(all)", ""),
         ("Result<Vec<Post>> => list(db).await?; list(db).await", ""),
         ("Vec<Post> => list(db).await.unwrap_or_default()", ""),
+        ("Result<Post> => one(db).await", "all of posts:result.id by id"),
+        ("Result<Option<Post>> => one(db).await.optional()", ""),
         ("Option<Vec<Post>> => let all = list(db).await.unwrap(); valid(&all)?; Some(all)", ""),
     ];
     assert_cases(&cases, |case| {

@@ -14,8 +14,8 @@ use crate::queries::code::scope::Scope;
 use crate::queries::outcome::Outcome;
 use crate::source::{last_word, name_of, ungrouped, words, wrapped_in};
 
-/// The methods that turn a missing row into `None`, an error or a panic.
-const ABSENCE_ADAPTERS: [&str; 5] = ["expect", "ok_or", "ok_or_else", "optional", "unwrap"];
+/// The methods that turn a missing row into an error or a panic.
+const ABSENCE_ADAPTERS: [&str; 4] = ["expect", "ok_or", "ok_or_else", "unwrap"];
 
 /// The outcome, and the call itself.
 pub(in crate::queries::code) fn outcome_of<'a>(scope: &Scope<'a>) -> Option<(Outcome, &'a Expr)> {
@@ -104,11 +104,13 @@ impl<'a> Trace<'a, '_> {
             }
             Expr::MethodCall(call) => match &*name_of(&call.method) {
                 name if ABSENCE_ADAPTERS.contains(&name) => self.follow(&call.receiver),
-                "transaction"
-                    if !self.scope.index.source.functions.iter().any(|own| own.name == "transaction") =>
-                {
-                    self.follow_transaction(call)
+                // Any other code may report a row that it has found as missing.
+                "optional" => {
+                    let run = without_errors(&call.receiver);
+                    let is_query = |name| call_of(run, name).is_some() && self.is_foreign(name);
+                    (is_query("first") || is_query("get_result")).then_some(run)
                 }
+                "transaction" if self.is_foreign("transaction") => self.follow_transaction(call),
                 "collect" if self.shape.row.is_in_list() => self.follow_iterator(&call.receiver),
                 "map" if !self.shape.row.is_in_list() => {
                     self.map_with(call.args.first()?)?;
@@ -119,6 +121,10 @@ impl<'a> Trace<'a, '_> {
             Expr::Call(_) => Some(expr),
             _ => None,
         }
+    }
+
+    fn is_foreign(&self, method: &str) -> bool {
+        self.scope.index.source.functions.iter().all(|own| own.name != method)
     }
 
     /// The `transaction` of an ORM returns what its closure does.

@@ -35,6 +35,10 @@ impl<'a> Prover<'a> {
         findings: &mut Findings,
     ) -> Option<()> {
         let is_plain = |link: &Link| match Clause::of(link.name) {
+            // A column that is chosen at run time may decide which rows the result has.
+            Some(Clause::Plain) if link.name == "filter" || link.name.contains("order") => {
+                link.seen.arguments.first().is_none_or(Value::has_known_columns)
+            }
             Some(Clause::Plain | Clause::Page) => true,
             Some(Clause::Selection) => link.is_certain,
             Some(Clause::Join) => link.is_certain && link.name != "find_with_related",
@@ -46,7 +50,8 @@ impl<'a> Prover<'a> {
         let joins = links.iter().filter(|link| Clause::of(link.name) == Some(Clause::Join)).count();
         let tables: BTreeSet<_> = query.parts.iter().map(|part| part.table).collect();
         let has_plain_joins = tables.len() == query.parts.len() && tables.len() == joins + 1;
-        if !is_alone || !has_plain_joins || findings.has_unknown_columns || !links.iter().all(is_plain) {
+        let has_unknown = findings.has_unknown_columns || findings.has_unknown_term;
+        if !is_alone || !has_plain_joins || has_unknown || !links.iter().all(is_plain) {
             return None;
         }
         let table = query.main_table()?;

@@ -75,6 +75,7 @@ impl<'a> Prover<'a> {
         let name = &self.catalog.tables[table].name;
         if write.verb == Verb::Insert {
             write.after = self.stored(table, &statement.inserted);
+            write.after.retain(|column, binding| !binding.may_be_replaced(self.schema, name, column));
             write.refused = refused(&statement.inserted);
             return;
         }

@@ -6,6 +6,10 @@ use crate::queries::orm::value::{Column, Equality, Operand, Value};
 
 impl Flow<'_> {
     pub(super) fn condition(&mut self, method: &Method<'_>) -> Option<Value> {
+        if method.receiver.is_sql_expression() && matches!(method.name, "add" | "add_option" | "and" | "or") {
+            let is_on_column = matches!(method.receiver, Value::Columns(_));
+            self.findings.has_unknown_term |= !is_on_column && method.arguments == [Value::Unknown];
+        }
         Some(match (&method.receiver, method.name, method.arguments) {
             (
                 Value::Columns(_) | Value::Equalities(_) | Value::Selection(_),

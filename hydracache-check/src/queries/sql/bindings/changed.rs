@@ -11,10 +11,10 @@ use sqlparser::ast::{
 
 use super::equalities;
 use super::parameters::Parameters;
-use crate::queries::bindings::{Binding, Bindings, Type};
+use crate::queries::bindings::{Binding, Bindings};
 use crate::queries::effects::{Change, Kind, Names};
 use crate::queries::sql::{conditions, lower, table_and_alias, unqualified};
-use crate::schema::{ColumnType, Schema};
+use crate::schema::Schema;
 
 pub(super) fn add(parsed: &Statement, parameters: &Parameters, schema: &Schema, changes: &mut [Change]) {
     if changes.is_empty() {
@@ -57,7 +57,7 @@ impl Rows<'_> {
         let mut inserted = Bindings::new();
         for (at, column) in insert.columns.iter().map(unqualified).enumerate() {
             if let Some(binding) = self.inserted(&rows, at)
-                && !self.may_be_replaced(&binding, &table, &column)
+                && !binding.may_be_replaced(self.schema, &table, &column)
             {
                 let binding = binding.stored_in(self.schema, &table, &column);
                 inserted.insert(column, binding);
@@ -97,13 +97,6 @@ impl Rows<'_> {
             all.is_exact &= binding.is_exact;
         }
         Some(all)
-    }
-
-    /// SQLite generates a key instead of `NULL`, and MySQL also instead of 0.
-    fn may_be_replaced(&self, binding: &Binding, table: &str, column: &str) -> bool {
-        let Some(table) = self.schema.tables.get(table) else { return true };
-        let is_optional = binding.values.iter().any(|value| matches!(value.of_type, Type::Optional(_)));
-        table.types.of(column) == ColumnType::AutoIncrement || (is_optional && table.key == [column])
     }
 
     fn add_update(&mut self, update: &Update) {

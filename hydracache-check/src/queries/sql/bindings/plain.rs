@@ -50,7 +50,7 @@ impl<'q> Plain<'q> {
         let mut indexes = relations.iter().enumerate();
         let has_only_tables = relations.len() == reading.statement.uses.len()
             && indexes.all(|(at, relation)| relation.used.as_ref().is_some_and(|(own, _)| *own == at));
-        if !has_only_tables || mixes_rows(query, select) {
+        if !has_only_tables || mixes_rows(query, select, schema) {
             return None;
         }
         let mut plain = Self {
@@ -195,7 +195,7 @@ impl<'q> Plain<'q> {
     }
 }
 
-fn mixes_rows(query: &Query, select: &Select) -> bool {
+fn mixes_rows(query: &Query, select: &Select, schema: &Schema) -> bool {
     let is_grouped = !matches!(&select.group_by, GroupByExpr::Expressions(columns, _) if columns.is_empty());
     is_grouped
         || query.with.is_some()
@@ -203,7 +203,7 @@ fn mixes_rows(query: &Query, select: &Select) -> bool {
         || select.having.is_some()
         || select.qualify.is_some()
         || select.projection.iter().any(has_other_function)
-        || query.visit(&mut Inner { has_begun: false }).is_break()
+        || query.visit(&mut Inner { schema, has_begun: false }).is_break()
 }
 
 fn has_other_function(item: &SelectItem) -> bool {
@@ -214,12 +214,14 @@ fn has_other_function(item: &SelectItem) -> bool {
     found.is_break()
 }
 
-/// Stops at a subquery, a window, an aggregate, and a whole row as an argument.
-struct Inner {
+/// Stops at a subquery, a window, an aggregate, a whole row as an argument, and a function of the schema,
+/// which may read any column.
+struct Inner<'s> {
+    schema: &'s Schema,
     has_begun: bool,
 }
 
-impl Visitor for Inner {
+impl Visitor for Inner<'_> {
     type Break = ();
 
     fn pre_visit_query(&mut self, _: &Query) -> ControlFlow<()> {
@@ -230,6 +232,7 @@ impl Visitor for Inner {
         let is_mixing = match expr {
             Expr::Function(function) => {
                 function.over.is_some()
+                    || self.schema.routines_named(&unqualified(&function.name)).next().is_some()
                     || conditions::is_aggregate(expr)
                     || function.args.to_string().contains(".*")
             }
