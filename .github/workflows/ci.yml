@@ -28,7 +28,7 @@ jobs:
     container:
       image: rust:1.95-bookworm
       options: --init
-    # A cold run takes about 50 minutes on two cores, and varies by a quarter.
+    # Room for a cold run of all parts on two cores. CONTRIBUTING.md has its time.
     timeout-minutes: 90
     steps:
       - uses: actions/checkout@v4
