@@ -80,7 +80,7 @@ impl Stack {
     fn push(&self, site: &'static Site) -> Option<Level> {
         let frame = self.frames.get(self.len.get())?;
         frame.site.set(Some(site));
-        frame.recursion.set(RecursionId::NONE);
+        frame.recursion.set(None);
         frame.loads.set(1);
         self.len.set(self.len.get() + 1);
         Some(Level(RecursionId::NONE))
@@ -97,13 +97,14 @@ impl Stack {
 struct Frame {
     site: Cell<Option<&'static Site>>,
     /// Assigned at the first inner call, so that a function that is not recursive takes no further lock.
-    recursion: Cell<RecursionId>,
+    recursion: Cell<Option<RecursionId>>,
     loads: Cell<usize>,
 }
 
 impl Frame {
+    /// All its bytes are zero. Otherwise each binary would contain a copy of the whole stack.
     const fn unused() -> Self {
-        Self { site: Cell::new(None), recursion: Cell::new(RecursionId::NONE), loads: Cell::new(0) }
+        Self { site: Cell::new(None), recursion: Cell::new(None), loads: Cell::new(0) }
     }
 
     #[inline]
@@ -114,9 +115,11 @@ impl Frame {
     #[inline]
     fn descend(&self, site: &Site) -> Level {
         self.loads.set(self.loads.get().saturating_add(1));
-        if self.recursion.get() == RecursionId::NONE {
-            self.recursion.set(site.begin_recursion());
+        if let Some(recursion) = self.recursion.get() {
+            return Level(recursion);
         }
-        Level(self.recursion.get())
+        let recursion = site.begin_recursion();
+        self.recursion.set(Some(recursion));
+        Level(recursion)
     }
 }
