@@ -16,6 +16,9 @@ const MAX_PARTS: usize = 5;
 /// The most characters of a part that are shown.
 const SHOWN: usize = 100;
 
+/// What each part looks like if the values differ only in the order of a list.
+pub(crate) const ONLY_ORDER: &str = "only the order of a list";
+
 /// Compares the cached value with that of the source.
 pub type Compare = &'static Comparer;
 
@@ -63,6 +66,21 @@ impl Part {
             now: excerpt(now, skipped),
             looks_like: looks_like(cached, now),
         }
+    }
+
+    /// The parts in which two views differ. Unlike in a [`Comparison`], another order is a difference too.
+    pub(super) fn of_views(mut cached: View, mut now: View) -> Vec<Self> {
+        let mut parts = Vec::new();
+        differ("value", Some(&cached.tree), Some(&now.tree), &mut parts);
+        cached.tree.sort();
+        now.tree.sort();
+        // What a view leaves out may differ too.
+        if cached.tree == now.tree && !cached.is_partial {
+            for part in &mut parts {
+                part.looks_like = Some(ONLY_ORDER);
+            }
+        }
+        parts
     }
 }
 

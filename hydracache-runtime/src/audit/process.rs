@@ -15,6 +15,9 @@ static IS_USED: AtomicBool = AtomicBool::new(false);
 /// The number of checks, by the name of the annotated function.
 static CHECKS: PlainMutex<SortedMap<String, u64>> = PlainMutex::new(SortedMap::new());
 
+/// The number of outdated values that tests have accepted because they expire, by the name of the function.
+static PASSED: PlainMutex<SortedMap<String, u64>> = PlainMutex::new(SortedMap::new());
+
 /// The functions with a value that could not be compared as a whole.
 static NOT_COMPARABLE: Names = PlainMutex::new(SortedMap::new());
 
@@ -48,6 +51,21 @@ pub(crate) fn record_check(function: &str) {
 
 pub(crate) fn checks_of(function: &str) -> u64 {
     CHECKS.lock().get(function).copied().unwrap_or(0)
+}
+
+pub(super) fn record_passed(function: &str) {
+    *PASSED.lock().get_or_insert(function, || 0) += 1;
+}
+
+/// How many outdated values have passed, and the names of their functions.
+pub(crate) fn passed() -> (u64, Vec<String>) {
+    let mut values = 0;
+    let mut functions = Vec::new();
+    for (function, count) in PASSED.lock().iter() {
+        values += count;
+        functions.push(function.clone());
+    }
+    (values, functions)
 }
 
 pub(super) fn record_not_comparable(function: &str) {

@@ -7,6 +7,7 @@
 //! `many_keys.rs`. `verdict.rs` judges its result, and `finding.rs` explains it.
 
 mod answer;
+mod by_debug;
 mod by_view;
 mod effects;
 mod finding;
@@ -15,7 +16,6 @@ mod many_keys;
 mod one_key;
 mod replay;
 mod run;
-mod skipped_fields;
 mod verdict;
 
 use self::answer::name_of;

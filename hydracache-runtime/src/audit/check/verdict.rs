@@ -142,6 +142,10 @@ impl Answer {
         }
         if is_new && auditor.is_test() && self.is_accepted() {
             eprintln!("hydracache: accepted within its time to live: {}", finding.message());
+            // `cargo test` hides that message. A test with a `max_age` has asked for such values.
+            if auditor.settings.max_age.is_none() {
+                process::record_passed(self.name());
+            }
         }
         auditor.suspect(suspect, &|suspect| is_explained(engine, suspect));
         None

@@ -6,6 +6,7 @@ mod effects;
 mod errors;
 mod habits;
 mod links;
+mod messages;
 mod production;
 mod race;
 mod skipped_fields;
