@@ -100,7 +100,7 @@ fn no_write_forgets_the_cache() {
     hydracache_check::queries().directory("src/bin/users.rs").run();
 }
 
-#[hydracache::test(audit)]
+#[hydracache::test(audit(max_age = "0s"))]
 async fn no_write_leaves_a_stale_value() -> sqlx::Result<()> {
     let db = SqlitePool::connect("sqlite::memory:").await?;
     sqlx::query("create table users (id integer primary key, name text)").execute(&db).await?;

@@ -11,49 +11,74 @@ const PAGE: &str = include_str!("../../../../docs/guide/fix_mode.md");
 const SCHEMA: &str = include_str!("migrations/1_posts.sql");
 const MARKED: &str = include_str!("src/marked.rs");
 const FIXED: &str = include_str!("src/fixed.rs");
-const DERIVED: &str = include_str!("src/derived.rs");
 
 /// Set in a child process: the column that its check allows, or nothing.
 const ALLOWED: &str = "HYDRACACHE_GUIDE_ALLOWED_COLUMN";
 
-/// The test of a step's hits, with the number of topics that a rename reloads.
-macro_rules! a_rename_reloads {
-    ($topics:literal) => {
-        #[hydracache::test(audit = false)]
-        async fn only_the_counter_lags() -> sqlx::Result<()> {
-            let db = SqlitePool::connect("sqlite::memory:").await?;
-            sqlx::raw_sql(super::SCHEMA).execute(&db).await?;
-            let id = add_post(&db, 7, "Hello").await?;
-            add_post(&db, 8, "Other").await?;
-            let read_topics =
-                async || Ok::<_, sqlx::Error>((posts_of(&db, 7).await?, posts_of(&db, 8).await?));
-
-            read_topics().await?;
-            rename_post(&db, id, "Welcome").await?;
-            read_topics().await?;
-            count_view(&db, id).await?;
-            assert_eq!(read_topics().await?.0, [Post { id, title: "Welcome".to_owned(), views: 0 }]);
-            assert_eq!(posts_of::stats().loads, 2 + $topics);
-            Ok(())
-        }
-    };
-}
-
-#[expect(dead_code, reason = "the check needs only its attributes")]
+#[expect(dead_code, reason = "the check needs only the attributes of most functions")]
 mod marked {
     include!("src/marked.rs");
+
+    #[hydracache::test(audit(max_age = "0s", grace = "0s"))]
+    #[should_panic(expected = r#"value.title: cached "Hello", source "Welcome""#)]
+    async fn the_audit_fails_a_read_without_tags() {
+        let db = SqlitePool::connect("sqlite::memory:").await.unwrap();
+        sqlx::raw_sql(super::SCHEMA).execute(&db).await.unwrap();
+        let id = add_post(&db, 7, "Hello").await.unwrap();
+        post(&db, id).await.unwrap();
+        rename_post(&db, id, "Welcome").await.unwrap();
+        post(&db, id).await.unwrap();
+    }
 }
 
 mod fixed {
     include!("src/fixed.rs");
     include!("src/audit.rs");
-    a_rename_reloads!(2);
-}
 
-mod derived {
-    include!("src/derived.rs");
-    include!("src/audit.rs");
-    a_rename_reloads!(1);
+    /// The number of topics whose list a rename reloads.
+    const RELOADED_TOPICS: u64 = 2;
+
+    #[hydracache::test(audit = false)]
+    async fn only_the_counter_lags() -> sqlx::Result<()> {
+        let db = SqlitePool::connect("sqlite::memory:").await?;
+        sqlx::raw_sql(super::SCHEMA).execute(&db).await?;
+        let id = add_post(&db, 7, "Hello").await?;
+        add_post(&db, 8, "Other").await?;
+        let read_topics = async || Ok::<_, sqlx::Error>((posts_of(&db, 7).await?, posts_of(&db, 8).await?));
+
+        read_topics().await?;
+        rename_post(&db, id, "Welcome").await?;
+        read_topics().await?;
+        count_view(&db, id).await?;
+        assert_eq!(read_topics().await?.0, [Post { id, title: "Welcome".to_owned(), views: 0 }]);
+        assert_eq!(posts_of::stats().loads, 2 + RELOADED_TOPICS);
+        Ok(())
+    }
+
+    #[tokio::test]
+    async fn a_read_under_a_lock_sees_another_process_only_without_the_cache() -> sqlx::Result<()> {
+        /// Two processes take turns, as under a lock. Each adds a post if the topic has none.
+        async fn posts_added(
+            read: impl AsyncFn(&SqlitePool, i64) -> sqlx::Result<Vec<Post>>,
+        ) -> sqlx::Result<usize> {
+            let db = SqlitePool::connect("sqlite::memory:").await?;
+            sqlx::raw_sql(super::SCHEMA).execute(&db).await?;
+            let processes = [Runtime::isolated(), Runtime::isolated()];
+            for process in &processes {
+                process.scope(posts_of(&db, 7)).await?;
+            }
+            for process in &processes {
+                if process.scope(read(&db, 7)).await?.is_empty() {
+                    process.scope(add_post(&db, 7, "First")).await?;
+                }
+            }
+            Ok(posts_of::uncached(&db, 7).await?.len())
+        }
+
+        assert_eq!(posts_added(async |db, topic| posts_of(db, topic).await).await?, 2);
+        assert_eq!(posts_added(async |db, topic| posts_of::uncached(db, topic).await).await?, 1);
+        Ok(())
+    }
 }
 
 #[test]
@@ -63,9 +88,8 @@ fn the_blocks_of_the_page_make_up_the_programs() {
     assert!(check.contains("hydracache_check::queries().run();"));
     assert_eq!(blocks(PAGE, "sql"), [SCHEMA]);
 
-    let [written, by_hand] = blocks(PAGE, "diff").try_into().unwrap();
+    let [written] = blocks(PAGE, "diff").try_into().unwrap();
     assert_eq!(patched(MARKED, written), FIXED);
-    assert_eq!(patched(FIXED, by_hand), DERIVED);
     for hunk in blocks(include_str!("../../../../README.md"), "diff")[0].split("\n\n") {
         assert!(written.contains(hunk), "{hunk}");
     }
@@ -84,9 +108,7 @@ fn the_fix_mode_answers_as_the_page_shows() {
     assert_eq!(unchanged, FIXED);
     assert!(report.starts_with(blocks(PAGE, "text")[0]), "{report}");
 
-    for (step, program) in [("fixed", FIXED), ("derived", DERIVED)] {
-        assert_eq!(fix(step, program, "posts.views"), (program.to_owned(), String::new()));
-    }
+    assert_eq!(fix("fixed", FIXED, "posts.views"), (FIXED.to_owned(), String::new()));
 }
 
 /// Runs the fix mode on a copy of a linked program. Returns the new program, and the report of a failure.

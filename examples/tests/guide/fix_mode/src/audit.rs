@@ -1,4 +1,4 @@
-#[hydracache::test(audit)]
+#[hydracache::test(audit(max_age = "0s"))]
 async fn no_write_leaves_a_stale_value() -> sqlx::Result<()> {
     let db = SqlitePool::connect("sqlite::memory:").await?;
     sqlx::raw_sql(include_str!("../migrations/1_posts.sql")).execute(&db).await?;
