@@ -57,7 +57,8 @@ fn characters(text: &str) -> Vec<char> {
 
 /// The items between the separators, sorted, and without the quotes and brackets around them.
 fn items<'a>(text: &'a str, separator: &str) -> Vec<&'a str> {
-    let is_around = |c: char| c.is_whitespace() || "\"\\[]{}()".contains(c);
+    let is_around =
+        |c: char| c.is_whitespace() || matches!(c, '"' | '\\' | '[' | ']' | '{' | '}' | '(' | ')');
     let mut items: Vec<_> = text.split(separator).map(|item| item.trim_matches(is_around)).collect();
     sort_by(&mut items, Ord::cmp);
     items

@@ -29,7 +29,8 @@ pub(crate) fn sort_by_key<T, K: Ord>(items: &mut [T], key: impl Fn(&T) -> K) {
 #[inline(never)]
 fn order(count: usize, compare: &dyn Fn(usize, usize) -> Ordering) -> Vec<usize> {
     let mut positions: Vec<_> = (0..count).collect();
-    positions.sort_by(|one, other| compare(*one, *other));
+    // The positions break ties. That makes the smaller sort of `std` stable.
+    positions.sort_unstable_by(|one, other| compare(*one, *other).then(one.cmp(other)));
     positions
 }
 
