@@ -35,9 +35,6 @@ mod fixed {
     include!("src/fixed.rs");
     include!("src/audit.rs");
 
-    /// The number of topics whose list a rename reloads.
-    const RELOADED_TOPICS: u64 = 2;
-
     #[hydracache::test(audit = false)]
     async fn only_the_counter_lags() -> sqlx::Result<()> {
         let db = SqlitePool::connect("sqlite::memory:").await?;
@@ -51,7 +48,7 @@ mod fixed {
         read_topics().await?;
         count_view(&db, id).await?;
         assert_eq!(read_topics().await?.0, [Post { id, title: "Welcome".to_owned(), views: 0 }]);
-        assert_eq!(posts_of::stats().loads, 2 + RELOADED_TOPICS);
+        assert_eq!(posts_of::stats().loads, 3, "a rename reloads only the list with its post");
         Ok(())
     }
 

@@ -43,7 +43,7 @@ fn a_cast_is_in_the_placeholder_if_it_can_change_the_text() {
 /// `features` are those of sqlx, and then those of `hydracache`.
 fn with_manifest(features: &str, schema: &str, code: &str) -> String {
     let (of_sqlx, of_cache) = features.split_once(" | ").unwrap_or((features, ""));
-    let list = |features: &str| format!("{:?}", Vec::from_iter(features.split_whitespace()));
+    let list = |features: &str| format!("{:?}", features.split_whitespace().collect::<Vec<_>>());
     let manifest = format!(
         "[package]\nname = \"app\"\n[workspace]\n[dependencies]\n\
         sqlx = {{ version = \"0.9\", features = {} }}\nhydracache = {{ version = \"0.1\", features = {} }}",

@@ -90,6 +90,11 @@ fn the_function_must_return_each_row() {
         ("Result<Vec<Post>> => let all = list(db).await?; if odd(&all) { return Ok(vec![]); } Ok(all)", ""),
         ("Result<Vec<Post>> => list(db).await?; list(db).await", ""),
         ("Vec<Post> => list(db).await.unwrap_or_default()", ""),
+        (
+            r#"Result<Vec<Card>> => let rows = query_as("select author, id from posts limit 9").fetch_all(db).await?;
+                Ok(rows.into_iter().map(|(_, post)| Card { post }).collect())"#,
+            "page of posts:result.*.post by ",
+        ),
         ("Result<Post> => one(db).await", "all of posts:result.id by id"),
         ("Result<Option<Post>> => one(db).await.optional()", ""),
         ("Option<Vec<Post>> => let all = list(db).await.unwrap(); valid(&all)?; Some(all)", ""),

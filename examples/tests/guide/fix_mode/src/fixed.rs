@@ -14,7 +14,8 @@ async fn post(db: &SqlitePool, id: i64) -> sqlx::Result<Option<Post>> {
     Ok(query.fetch_optional(db).await?.map(|(id, title, views)| Post { id, title, views }))
 }
 
-#[cached(skip(db), ttl = "5m", tags = ["posts.topic_id", "posts.topic_id:{topic}"])]
+#[cached(skip(db), ttl = "5m", tags = ["posts.topic_id:{topic}"],
+    for each in result.iter() { tags = ["posts.id:{each.id}"] })]
 async fn posts_of(db: &SqlitePool, topic: i64) -> sqlx::Result<Vec<Post>> {
     let query = sqlx::query_as("select id, title, views from posts where topic_id = $1 order by id");
     let rows = query.bind(topic).fetch_all(db).await?;
@@ -27,7 +28,7 @@ async fn add_post(db: &SqlitePool, topic: i64, title: &str) -> sqlx::Result<i64>
     query.bind(topic).bind(title).fetch_one(db).await
 }
 
-#[hydracache::invalidates(tags = ["posts.id:{id}", "posts.topic_id"])]
+#[hydracache::invalidates(tags = ["posts.id:{id}"])]
 async fn rename_post(db: &SqlitePool, id: i64, title: &str) -> sqlx::Result<()> {
     sqlx::query("update posts set title = $2 where id = $1").bind(id).bind(title).execute(db).await?;
     Ok(())

@@ -194,8 +194,10 @@ impl<'a> Trace<'a, '_> {
         match ungrouped(mapper) {
             Expr::Closure(closure) => {
                 let input = closure.inputs.first()?;
-                let Pat::Ident(row) = (if let Pat::Type(typed) = input { &*typed.pat } else { input }) else {
-                    return None;
+                let row = match if let Pat::Type(typed) = input { &*typed.pat } else { input } {
+                    Pat::Ident(row) => row,
+                    Pat::Tuple(parts) => return self.map_tuple(only_literal(&closure.body)?, parts),
+                    _ => return None,
                 };
                 if let Some((_, field)) = field_in(&closure.body).filter(|(name, _)| **name == row.ident) {
                     self.mapped.replace(vec![(field, self.shape.row.clone())]).is_none().then_some(())?;
@@ -221,18 +223,32 @@ impl<'a> Trace<'a, '_> {
         }
     }
 
-    /// Notes the fields of the literal that come from fields of `row`. A second mapping is not followed.
     fn map(&mut self, literal: &ExprStruct, row: &Ident) -> Option<()> {
+        self.note_fields(literal, |expr| match field_in(expr)? {
+            (variable, name) if variable == row => Some(name),
+            _ => None,
+        })
+    }
+
+    /// For `|(id, title)| Post { id, title }`.
+    fn map_tuple(&mut self, literal: &ExprStruct, row: &syn::PatTuple) -> Option<()> {
+        if row.elems.iter().any(|part| matches!(part, Pat::Rest(_))) {
+            return None;
+        }
+        self.written = Some(Type::Tuple(vec![Type::Other; row.elems.len()]));
+        self.note_fields(literal, |expr| {
+            let name = path_of(expr)?.get_ident()?;
+            Some(row.elems.iter().position(|part| is_fixed(part, name))?.to_string())
+        })
+    }
+
+    /// Notes the fields of the literal for which `source` names a field of the row. A second mapping is not
+    /// followed.
+    fn note_fields(&mut self, literal: &ExprStruct, source: impl Fn(&Expr) -> Option<String>) -> Option<()> {
         let mut fields = Vec::new();
-        for field in &literal.fields {
-            if let Some((variable, name)) = field_in(&field.expr)
-                && variable == row
-                && field.attrs.is_empty()
-            {
-                fields.extend(
-                    self.scope.field_of(self.shape.row.clone(), &field.member).map(|own| (name, own)),
-                );
-            }
+        for field in literal.fields.iter().filter(|field| field.attrs.is_empty()) {
+            fields
+                .extend(source(&field.expr).zip(self.scope.field_of(self.shape.row.clone(), &field.member)));
         }
         self.mapped.replace(fields).is_none().then_some(())
     }

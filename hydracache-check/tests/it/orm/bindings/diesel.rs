@@ -87,6 +87,8 @@ fn an_insert_binds_what_the_database_gets() {
         ("&Post { code: a, topic_id: 1, ..other }", "inserts code:a"),
         ("Odd { code: a, editor: a, rank: a }", "inserts topic_id:a"),
         ("ByHand { code: a }", ""),
+        // SQLite generates a key instead of `NULL`.
+        ("posts::id.eq(post.editor)", ""),
         ("(x.then(|| posts::code.eq(a)), posts::rank.eq(1))", ""),
         // `rank` has a default, which replaces a `None`.
         (

@@ -84,6 +84,11 @@ fn a_plain_query_of_sea_orm_returns_its_rows() {
             "Result<Vec<post::Model>> { OF_TOPIC.join(JoinType::RightJoin, post::Relation::Topic.def()).all(db).await }",
             "",
         ),
+        ("Result<Vec<post::Model>> { OF_TOPIC.order_by_desc(sort.parse()?).limit(9).all(db).await }", ""),
+        (
+            "Result<Vec<post::Model>> { OF_TOPIC.filter(Condition::all().add(name.parse()?.eq(1))).all(db).await }",
+            "",
+        ),
         ("Result<Vec<post::Model>> { OF_TOPIC.group_by(Column::Editor).all(db).await }", ""),
     ];
     assert_cases(&cases, with_sea_orm);
