@@ -20,6 +20,7 @@ fn message_of<T>(read: impl Fn(&Source) -> T) -> String {
 
 #[test]
 fn debug_shows_which_fields_differ() {
+    #[allow(clippy::unnecessary_wraps, reason = "the message has the path through the `Option`")]
     #[cached(skip(source))]
     fn post(source: &Source) -> Option<Post> {
         Some(Post { id: 1, views: source.read() })
