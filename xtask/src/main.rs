@@ -64,6 +64,7 @@ fn run(task: Task) -> anyhow::Result<()> {
         Task::Mistakes { only, record } => mistakes::run(&only.unwrap_or_default(), record),
         Task::FixMode { only } => mistakes::fix_mode::run(&only.unwrap_or_default()),
         Task::Edits { only } => mistakes::edits::run(&only.unwrap_or_default()),
+        Task::Pairs { only, record } => mistakes::pairs::run(&only.unwrap_or_default(), record),
         Task::Models => suite::run_models(),
         Task::LintModels => suite::models::lint(),
         Task::Prepare => suite::prepare(),

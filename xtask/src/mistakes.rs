@@ -4,6 +4,7 @@
 pub(crate) mod edits;
 pub(crate) mod fix_mode;
 mod mistake;
+pub(crate) mod pairs;
 mod program;
 mod service;
 mod sources;

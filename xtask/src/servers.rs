@@ -189,13 +189,19 @@ impl Servers {
 
     /// As [`start`](Self::start), for ChromeDriver alone.
     pub(crate) fn start_chromedriver() -> anyhow::Result<Self> {
-        if is_set(std::env::var_os(CHROMEDRIVER.variable).as_deref()) {
+        Self::start_only(CHROMEDRIVER.variable)
+    }
+
+    /// As [`start`](Self::start), for the server of this variable alone.
+    pub(crate) fn start_only(variable: &str) -> anyhow::Result<Self> {
+        let kind = KINDS.iter().find(|kind| kind.variable == variable).context("no such server")?;
+        if is_set(std::env::var_os(variable).as_deref()) {
             return Ok(Self::default());
         }
-        install(&[&CHROMEDRIVER])?;
-        let mut keeper = CHROMEDRIVER.start_keeper()?;
-        let url = keeper.url().context("ChromeDriver did not start")?;
-        Ok(Self { variables: vec![(CHROMEDRIVER.variable, url)], _keepers: vec![keeper] })
+        install(&[kind])?;
+        let mut keeper = kind.start_keeper()?;
+        let url = keeper.url().with_context(|| format!("{} did not start", kind.name))?;
+        Ok(Self { variables: vec![(kind.variable, url)], _keepers: vec![keeper] })
     }
 
     /// The environment variables with the URLs of the started servers. Those that were already set are not

@@ -102,8 +102,13 @@ pub(super) fn workload(requests: &Path) -> String {
 /// Leaves the written attributes in the copy.
 fn loads_after_fix(service: &Service, marked: Files, workload: &str) -> anyhow::Result<u32> {
     service.write_copy(marked, workload)?;
+    loads_if_fresh(&tagged(service, &service.build_copy()?)?)
+}
+
+/// Lets the fix mode tag the copy, and builds it. The check must then pass, and have nothing to add.
+pub(super) fn tagged(service: &Service, untagged: &Program) -> anyhow::Result<Program> {
     let before = service.read_copy()?;
-    let Outcome::Panicked(message) = service.build_copy()?.run_check(Mode::Fix)? else {
+    let Outcome::Panicked(message) = untagged.run_check(Mode::Fix)? else {
         bail!("the check passes without tags");
     };
     let written = service.read_copy()?;
@@ -117,7 +122,7 @@ fn loads_after_fix(service: &Service, marked: Files, workload: &str) -> anyhow::
         bail!("the second run of the fix mode fails:\n{message}");
     }
     ensure!(service.read_copy()? == written, "the second run of the fix mode has changed a file");
-    loads_if_fresh(&program)
+    Ok(program)
 }
 
 fn loads_if_fresh(program: &Program) -> anyhow::Result<u32> {

@@ -31,7 +31,7 @@ BODY
 "#;
 
 /// The test of each service that runs the check.
-const CHECK: &str = "no_write_forgets_the_cache";
+pub(super) const CHECK: &str = "no_write_forgets_the_cache";
 
 /// How the summary begins, which follows the findings.
 const SUMMARY: &str = "\n\ncompared ";

@@ -25,9 +25,9 @@ pub(super) struct Service<'a> {
     original: &'a Path,
     copy: PathBuf,
     output: PathBuf,
-    package: &'a Package,
+    package: Package,
     /// The test program, which has the name of the service.
-    tests: &'a Target,
+    tests: Target,
     metadata: &'a Metadata,
     libraries: Libraries,
 }
@@ -35,6 +35,27 @@ pub(super) struct Service<'a> {
 impl<'a> Service<'a> {
     /// Lets cargo build the service in this directory, and thus its dependencies.
     pub(super) fn prepare(original: &'a Path, metadata: &'a Metadata) -> anyhow::Result<Self> {
+        Self::with_features(original, metadata, "")
+    }
+
+    /// Builds another program in the directory `name`, from `src/main.rs` and the dependencies of the service
+    /// `host`. They get these features too.
+    pub(super) fn for_guest(
+        name: &str,
+        host: &'a Path,
+        metadata: &'a Metadata,
+        features: &str,
+    ) -> anyhow::Result<Self> {
+        let mut service = Self::with_features(host, metadata, features)?;
+        service.package.targets.clear();
+        service.tests.src_path = service.package.manifest_path.with_file_name("src/main.rs");
+        service.copy.set_file_name(name);
+        service.output = service.copy.with_extension("build");
+        fs::create_dir_all(&service.output)?;
+        Ok(service)
+    }
+
+    fn with_features(original: &'a Path, metadata: &'a Metadata, features: &str) -> anyhow::Result<Self> {
         let name = original.file_name().unwrap_or_default().display().to_string();
         let manifest = original.join("Cargo.toml");
         let package = metadata.packages.iter().find(|package| package.manifest_path == manifest);
@@ -43,12 +64,21 @@ impl<'a> Service<'a> {
         let tests = tests.with_context(|| format!("the service needs a binary or a test called `{name}`"))?;
 
         let kind = if tests.is_bin() { "--bin" } else { "--test" };
-        let build = workspace::cargo(&["test", "--no-run", "--workspace", "--all-features", kind, &name]);
+        let mut build = workspace::cargo(&["test", "--no-run", "--workspace", "--all-features", kind, &name]);
+        build.args(["--features", features]);
         let libraries = Libraries::after(build, metadata)?;
         let copy = metadata.target_directory.as_std_path().join("mistakes").join(name);
         let output = copy.with_extension("build");
         fs::create_dir_all(&output)?;
-        Ok(Self { original, copy, output, package, tests, metadata, libraries })
+        Ok(Self {
+            original,
+            copy,
+            output,
+            package: package.clone(),
+            tests: tests.clone(),
+            metadata,
+            libraries,
+        })
     }
 
     /// Builds the test program with these edits, and with one more test. It replaces the previous program.
@@ -79,18 +109,20 @@ impl<'a> Service<'a> {
     }
 
     pub(super) fn build_copy(&self) -> anyhow::Result<Program> {
-        let mut flags = self.build_dependencies(self.package)?;
-        // The workload and some edits need tokio, even if the service does not.
-        if !flags.iter().any(|flag| flag.starts_with("--extern=tokio=")) {
-            let of_runtime = libraries::dependencies(self.metadata, "hydracache-runtime")?;
-            let tokio = of_runtime.iter().find(|dependency| dependency.name == "tokio");
-            flags.extend(tokio.and_then(|tokio| self.libraries.extern_flag(tokio)));
+        let mut flags = self.build_dependencies(&self.package)?;
+        // The workloads and some edits need these, even if the service does not.
+        for dependency in libraries::dependencies(self.metadata, "hydracache-runtime")? {
+            let start = format!("--extern={}=", dependency.name);
+            let is_wanted = ["tokio", "uuid"].contains(&dependency.name.as_str());
+            if is_wanted && !flags.iter().any(|flag| flag.starts_with(&start)) {
+                flags.extend(self.libraries.extern_flag(dependency));
+            }
         }
-        if let Some(library) = library_of(self.package) {
-            let file = self.compile(self.package, library, &flags)?;
+        if let Some(library) = library_of(&self.package) {
+            let file = self.compile(&self.package, library, &flags)?;
             flags.push(format!("--extern={}={}", library.name, file.display()));
         }
-        let file = self.compile(self.package, self.tests, &flags)?;
+        let file = self.compile(&self.package, &self.tests, &flags)?;
         Ok(Program { file, package_directory: self.copy.clone() })
     }
 

@@ -147,6 +147,7 @@ const CHECK: &[Job] = &[
     Job::xtask("planted mistakes, and the fixes that the check prints", &["mistakes"]),
     Job::xtask("the services with the tags that the fix mode writes", &["fix-mode"]),
     Job::xtask("those tags after ordinary edits", &["edits"]),
+    Job::xtask("each shape of write against each shape of read", &["pairs"]),
 ];
 
 const UPGRADE: &[Job] = &[

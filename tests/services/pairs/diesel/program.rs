@@ -1,0 +1,290 @@
+//! Reads and writes with Diesel.
+
+use diesel::dsl::{count_star, exists, not};
+use diesel::prelude::*;
+use diesel::{QueryResult as Result, SqliteConnection as Db, insert_into, replace_into, update};
+use hydracache::prelude::*;
+use uuid::Uuid;
+
+diesel::table! { users (id) { id -> BigInt, name -> Text, email -> Text, active -> Bool } }
+diesel::table! { bans (user_id) { user_id -> BigInt, reason -> Text } }
+diesel::table! { topics (id) { id -> BigInt, title -> Text } }
+diesel::table! {
+    posts (id) { id -> BigInt, topic_id -> BigInt, author_id -> BigInt, parent_id -> Nullable<BigInt>, slug -> Text, title -> Text, score -> BigInt }
+}
+diesel::table! { best (id) { id -> BigInt, topic_id -> BigInt, title -> Text } }
+diesel::table! { seats (id) { id -> BigInt, room -> BigInt, holder -> Text } }
+diesel::table! { notes (id) { id -> BigInt, code -> Text, body -> Text } }
+diesel::table! { tokens (id) { id -> Text, uses -> BigInt } }
+diesel::table! { nicks (name) { name -> Text, uses -> BigInt } }
+diesel::joinable!(posts -> users (author_id));
+diesel::allow_tables_to_appear_in_same_query!(users, bans, posts);
+
+#[derive(Clone, Debug, Queryable, Selectable, Identifiable, Insertable, AsChangeset, Associations)]
+#[diesel(table_name = posts, belongs_to(User, foreign_key = author_id))]
+pub struct Post { pub id: i64, pub topic_id: i64, pub author_id: i64, pub parent_id: Option<i64>, pub slug: String, pub title: String, pub score: i64 }
+#[derive(Clone, Debug, Queryable, Selectable, Identifiable)]
+#[diesel(table_name = users)]
+pub struct User { pub id: i64, pub name: String }
+#[derive(Clone, Debug, Queryable, Identifiable)]
+#[diesel(table_name = seats)]
+pub struct Seat { pub id: i64, pub room: i64, pub holder: String }
+/// `Queryable` fills the fields by position, whatever their names.
+#[derive(Clone, Debug, Queryable)]
+pub struct Line { pub id: i64, pub number: i64, pub text: String }
+#[derive(Clone, Debug, Queryable)]
+pub struct Stars { pub id: i64, #[diesel(deserialize_as = i64)] pub score: u8 }
+#[derive(Insertable)]
+#[diesel(table_name = posts)]
+pub struct NewPost { pub topic_id: Option<i64>, pub author_id: i64, pub slug: String, pub title: String, pub score: i64 }
+#[derive(AsChangeset)]
+#[diesel(table_name = posts)]
+pub struct Changes { pub topic_id: Option<i64>, pub title: Option<String> }
+#[derive(Insertable)]
+#[diesel(table_name = notes)]
+pub struct NewNote { #[diesel(serialize_as = String)] pub code: Code, pub body: String }
+
+/// The database gets it in lower case.
+#[derive(Clone, Debug, KeySegment)]
+pub struct Code(pub String);
+impl From<Code> for String {
+    fn from(code: Code) -> Self { code.0.to_lowercase() }
+}
+#[derive(Clone, Copy, Debug)]
+pub struct PostId(pub i64);
+
+// Reads by a key.
+
+#[cached(skip(db))]
+pub fn post(db: &mut Db, id: i64) -> Result<Option<Post>> { posts::table.find(id).first(db).optional() }
+#[cached(skip(db))]
+pub fn by_cast(db: &mut Db, id: u64) -> Result<String> { posts::table.filter(posts::id.eq(id as i64)).select(posts::title).first(db) }
+#[cached(skip(db))]
+pub fn by_arithmetic(db: &mut Db, id: i64) -> Result<Option<Post>> { posts::table.find(id + 1).first(db).optional() }
+#[cached(skip(db))]
+pub fn by_slug(db: &mut Db, name: &str) -> Result<Option<Post>> {
+    use self::posts::dsl::*;
+    posts.filter(slug.eq(name)).first(db).optional()
+}
+#[cached(skip(db))]
+pub fn by_lowercase(db: &mut Db, slug: &str) -> Result<Option<Post>> { posts::table.filter(posts::slug.eq(slug.to_lowercase())).first(db).optional() }
+#[cached(skip(db))]
+pub fn token(db: &mut Db, id: Uuid) -> Result<Option<i64>> { tokens::table.find(id.to_string()).select(tokens::uses).first(db).optional() }
+#[cached(skip(db))]
+pub fn nick(db: &mut Db, name: &str) -> Result<Option<i64>> { nicks::table.find(name).select(nicks::uses).first(db).optional() }
+#[cached(skip(db))]
+pub fn note(db: &mut Db, code: &str) -> Result<Option<String>> { notes::table.filter(notes::code.eq(code)).select(notes::body).first(db).optional() }
+#[cached(skip(db))]
+pub fn seat(db: &mut Db, id: i64) -> Result<Option<Seat>> { seats::table.find(id).first(db).optional() }
+
+// Reads that may get the tags of their rows.
+
+#[cached(skip(db))]
+pub fn list(db: &mut Db, topic: i64) -> Result<Vec<Post>> { posts::table.filter(posts::topic_id.eq(topic)).order(posts::score).load(db) }
+#[cached(skip(db))]
+pub fn filtered(db: &mut Db, topic: i64) -> Result<Vec<Post>> {
+    posts::table.filter(posts::topic_id.eq(topic).and(posts::score.gt(2))).order(posts::id).load(db)
+}
+#[cached(skip(db))]
+pub fn page(db: &mut Db, topic: i64, page: i64) -> Result<Vec<Post>> {
+    posts::table.filter(posts::topic_id.eq(topic)).order(posts::score.desc()).limit(2).offset(page * 2).load(db)
+}
+#[cached(skip(db))]
+pub fn page_in_a_branch(db: &mut Db, topic: i64, is_short: bool) -> Result<Vec<Post>> {
+    let mut query = posts::table.filter(posts::topic_id.eq(topic)).into_boxed();
+    if is_short {
+        query = query.order(posts::score.desc()).limit(1).offset(1);
+    }
+    query.load(db)
+}
+#[cached(skip(db))]
+pub fn first(db: &mut Db, topic: i64) -> Result<Option<Post>> {
+    posts::table.filter(posts::topic_id.eq(topic)).order(posts::score.desc()).first(db).optional()
+}
+#[cached(skip(db))]
+pub fn through_helper(db: &mut Db, author: i64) -> Result<Vec<Post>> { select_posts(db, author) }
+fn select_posts(db: &mut Db, user: i64) -> Result<Vec<Post>> {
+    posts::table.filter(posts::author_id.eq(user)).select(Post::as_select()).order(posts::id).load(db)
+}
+#[cached(skip(db))]
+pub fn belonging(db: &mut Db, id: i64) -> Result<Vec<Post>> {
+    let user = users::table.find(id).select(User::as_select()).first(db)?;
+    Post::belonging_to(&user).order(posts::id).load(db)
+}
+#[cached(skip(db))]
+pub fn joined(db: &mut Db, topic: i64) -> Result<Vec<(Post, User)>> {
+    let rows = posts::table.inner_join(users::table).filter(posts::topic_id.eq(topic)).filter(users::active.eq(true));
+    rows.select((Post::as_select(), User::as_select())).order(posts::id).load(db)
+}
+#[cached(skip(db))]
+pub fn by_position(db: &mut Db, topic: i64) -> Result<Vec<Line>> {
+    posts::table.filter(posts::topic_id.eq(topic)).select((posts::author_id, posts::id, posts::title)).order(posts::id).load(db)
+}
+#[cached(skip(db))]
+pub fn room(db: &mut Db, room: i64) -> Result<Vec<Seat>> { seats::table.filter(seats::room.eq(room)).order(seats::id).load(db) }
+/// One row has a negative score, so this fails for its topic.
+#[cached(skip(db))]
+pub fn stars(db: &mut Db, topic: i64) -> Result<Vec<Stars>> {
+    posts::table.filter(posts::topic_id.eq(topic)).select((posts::id, posts::score)).order(posts::id).load(db)
+}
+#[cached(skip(db))]
+pub fn caller_of_stars(db: &mut Db, topic: i64) -> Option<Vec<Stars>> { stars(db, topic).ok() }
+
+// Reads whose argument does not select all their rows.
+
+#[cached(skip(db))]
+pub fn any_of(db: &mut Db, topic: i64) -> Result<Vec<Post>> { posts::table.filter(posts::topic_id.eq_any([topic, 23])).order(posts::id).load(db) }
+#[cached(skip(db))]
+pub fn or_filter(db: &mut Db, topic: i64) -> Result<Vec<Post>> {
+    posts::table.filter(posts::topic_id.eq(topic)).or_filter(posts::score.gt(6)).order(posts::id).load(db)
+}
+#[cached(skip(db))]
+pub fn either(db: &mut Db, topic: i64) -> Result<Vec<Post>> {
+    posts::table.filter(posts::topic_id.eq(topic).or(posts::score.gt(6))).order(posts::id).load(db)
+}
+#[cached(skip(db))]
+pub fn negated(db: &mut Db, topic: i64) -> Result<Vec<Post>> { posts::table.filter(not(posts::topic_id.eq(topic))).order(posts::id).load(db) }
+#[cached(skip(db))]
+pub fn filter_in_a_branch(db: &mut Db, topic: i64) -> Result<Vec<Post>> {
+    let mut query = posts::table.order(posts::id).into_boxed();
+    if topic != 21 {
+        query = query.filter(posts::topic_id.eq(topic));
+    }
+    query.load(db)
+}
+#[cached(skip(db))]
+pub fn widened_in_a_helper(db: &mut Db, topic: i64) -> Result<Vec<Post>> {
+    widen(posts::table.filter(posts::topic_id.eq(topic)).into_boxed()).order(posts::id).load(db)
+}
+fn widen(query: posts::BoxedQuery<'_, diesel::sqlite::Sqlite>) -> posts::BoxedQuery<'_, diesel::sqlite::Sqlite> { query.or_filter(posts::score.gt(6)) }
+#[cached(skip(db))]
+pub fn two_queries(db: &mut Db, topic: i64) -> Result<(Vec<Post>, i64)> {
+    Ok((posts::table.filter(posts::topic_id.eq(topic)).order(posts::id).load(db)?, posts::table.count().get_result(db)?))
+}
+
+// Reads that depend on rows which they do not hold.
+
+#[cached(skip(db))]
+pub fn count(db: &mut Db, topic: i64) -> Result<i64> { posts::table.filter(posts::topic_id.eq(topic)).count().get_result(db) }
+#[cached(skip(db))]
+pub fn whole_table(db: &mut Db) -> Result<Vec<Post>> { posts::table.order(posts::id).load(db) }
+#[cached(skip(db))]
+pub fn grouped(db: &mut Db, topic: i64) -> Result<Vec<(i64, i64)>> {
+    posts::table.filter(posts::topic_id.eq(topic)).group_by(posts::author_id).select((posts::author_id, count_star())).load(db)
+}
+#[cached(skip(db))]
+pub fn distinct(db: &mut Db, topic: i64) -> Result<Vec<(i64, String)>> {
+    posts::table.inner_join(users::table).filter(posts::topic_id.eq(topic)).select((users::id, posts::title)).distinct().load(db)
+}
+#[cached(skip(db))]
+pub fn anti_join(db: &mut Db, topic: i64) -> Result<Vec<Post>> {
+    let rows = posts::table.left_join(bans::table.on(bans::user_id.eq(posts::author_id)));
+    rows.filter(posts::topic_id.eq(topic)).filter(bans::user_id.is_null()).select(Post::as_select()).order(posts::id).load(db)
+}
+#[cached(skip(db))]
+pub fn subquery(db: &mut Db, topic: i64) -> Result<Vec<Post>> {
+    let is_banned = exists(bans::table.filter(bans::user_id.eq(posts::author_id)));
+    posts::table.filter(posts::topic_id.eq(topic)).filter(not(is_banned)).order(posts::id).load(db)
+}
+#[cached(skip(db))]
+pub fn self_join(db: &mut Db, topic: i64) -> Result<Vec<(i64, String)>> {
+    let up = diesel::alias!(posts as up);
+    let rows = posts::table.inner_join(up.on(up.field(posts::id).nullable().eq(posts::parent_id)));
+    rows.filter(posts::topic_id.eq(topic)).select((posts::id, up.field(posts::title))).order(posts::id).load(db)
+}
+#[cached(skip(db))]
+pub fn in_limited_view(db: &mut Db, topic: i64) -> Result<Vec<Line>> { best::table.filter(best::topic_id.eq(topic)).order(best::id).load(db) }
+#[cached(skip(db))]
+pub fn filtered_in_rust(db: &mut Db, author: i64) -> Result<Vec<Post>> {
+    Ok(select_posts(db, author)?.into_iter().filter(|post| post.title != "same").collect())
+}
+#[cached(skip(db))]
+pub fn swallowed_error(db: &mut Db, topic: i64) -> Vec<Stars> {
+    posts::table.filter(posts::topic_id.eq(topic)).select((posts::id, posts::score)).load(db).unwrap_or_default()
+}
+
+// Writes by a key.
+
+pub fn retitle(db: &mut Db, id: i64, title: &str) -> Result<usize> { update(posts::table.find(id)).set(posts::title.eq(title)).execute(db) }
+pub fn retitle_by_narrow_cast(db: &mut Db, id: i64) -> Result<usize> { update(posts::table.find(id as u8 as i64)).set(posts::title.eq("new")).execute(db) }
+pub fn retitle_by_field(db: &mut Db, id: PostId) -> Result<usize> { update(posts::table).filter(posts::id.eq(id.0)).set(posts::title.eq("new")).execute(db) }
+pub fn retitle_by_slug(db: &mut Db, slug: &str) -> Result<usize> { update(posts::table.filter(posts::slug.eq(slug))).set(posts::title.eq("new")).execute(db) }
+pub fn retitle_any_of(db: &mut Db, id: i64) -> Result<usize> { update(posts::table.filter(posts::id.eq_any([id, 2]))).set(posts::title.eq("new")).execute(db) }
+pub fn retitle_model(db: &mut Db, post: &Post) -> Result<usize> { update(post).set(posts::title.eq("new")).execute(db) }
+pub fn rescore(db: &mut Db, id: i64, score: i64) -> Result<usize> { update(posts::table.find(id)).set(posts::score.eq(score)).execute(db) }
+pub fn move_post(db: &mut Db, id: i64, topic: i64) -> Result<usize> { update(posts::table.find(id)).set(posts::topic_id.eq(topic)).execute(db) }
+pub fn move_model(db: &mut Db, post: &Post) -> Result<usize> { update(post).set(posts::topic_id.eq(23)).execute(db) }
+pub fn move_all(db: &mut Db, from: i64, to: i64) -> Result<usize> {
+    update(posts::table.filter(posts::topic_id.eq(from))).set(posts::topic_id.eq(to)).execute(db)
+}
+pub fn change(db: &mut Db, id: i64, changes: &Changes) -> Result<usize> { update(posts::table.find(id)).set(changes).execute(db) }
+/// The model's topic may differ from the row's.
+pub fn save(db: &mut Db, post: &Post) -> Result<usize> { update(post).set(post).execute(db) }
+pub fn save_changes(db: &mut Db, post: &Post) -> Result<Post> { post.save_changes(db) }
+/// A changeset has no key, so this changes each row.
+pub fn change_all(db: &mut Db, changes: &Changes) -> Result<usize> { update(posts::table).set(changes).execute(db) }
+pub fn load_and_save(db: &mut Db, id: i64, topic: i64) -> Result<usize> {
+    let mut post: Post = posts::table.find(id).first(db)?;
+    post.topic_id = topic;
+    update(&post).set(&post).execute(db)
+}
+pub fn load_and_save_another(db: &mut Db, id: i64) -> Result<usize> {
+    let mut post: Post = posts::table.find(id).first(db)?;
+    post.id = 2;
+    update(&post).set(posts::title.eq("new")).execute(db)
+}
+pub fn delete(db: &mut Db, id: i64) -> Result<usize> { diesel::delete(posts::table.find(id)).execute(db) }
+pub fn delete_model(db: &mut Db, post: &Post) -> Result<usize> { diesel::delete(post).execute(db) }
+pub fn delete_or_filter(db: &mut Db, id: i64) -> Result<usize> {
+    diesel::delete(posts::table).filter(posts::id.eq(id)).or_filter(posts::parent_id.eq(id)).execute(db)
+}
+pub fn insert(db: &mut Db, post: &Post) -> Result<usize> { insert_into(posts::table).values(post).execute(db) }
+pub fn insert_with_default(db: &mut Db, post: &NewPost) -> Result<usize> { insert_into(posts::table).values(post).execute(db) }
+pub fn insert_two(db: &mut Db, room: i64) -> Result<usize> {
+    let rows = vec![(seats::room.eq(room), seats::holder.eq("new")), (seats::room.eq(22), seats::holder.eq("new"))];
+    insert_into(seats::table).values(rows).execute(db)
+}
+pub fn upsert_by_slug(db: &mut Db, post: &Post) -> Result<usize> {
+    insert_into(posts::table).values(post).on_conflict(posts::slug).do_update().set(posts::title.eq("new")).execute(db)
+}
+pub fn upsert_by_id(db: &mut Db, post: &Post) -> Result<usize> {
+    insert_into(posts::table).values(post).on_conflict(posts::id).do_update().set(post).execute(db)
+}
+pub fn replace(db: &mut Db, post: &Post) -> Result<usize> { replace_into(posts::table).values(post).execute(db) }
+pub fn rename_user(db: &mut Db, id: i64) -> Result<usize> { update(users::table.find(id)).set(users::name.eq("new")).execute(db) }
+pub fn set_active(db: &mut Db, id: i64, active: bool) -> Result<usize> { update(users::table.find(id)).set(users::active.eq(active)).execute(db) }
+pub fn delete_user(db: &mut Db, id: i64) -> Result<usize> { diesel::delete(users::table.find(id)).execute(db) }
+pub fn delete_topic(db: &mut Db, id: i64) -> Result<usize> { diesel::delete(topics::table.find(id)).execute(db) }
+pub fn unban(db: &mut Db, user: i64) -> Result<usize> { diesel::delete(bans::table.find(user)).execute(db) }
+pub fn renumber_seat(db: &mut Db, id: i64, new: i64) -> Result<usize> { update(seats::table.find(id)).set(seats::id.eq(new)).execute(db) }
+pub fn put_token(db: &mut Db, id: Uuid) -> Result<usize> {
+    let insert = insert_into(tokens::table).values((tokens::id.eq(id.to_string()), tokens::uses.eq(9)));
+    insert.on_conflict(tokens::id).do_update().set(tokens::uses.eq(9)).execute(db)
+}
+pub fn use_nick(db: &mut Db, name: &str) -> Result<usize> { update(nicks::table.find(name)).set(nicks::uses.eq(9)).execute(db) }
+pub fn add_note(db: &mut Db, note: NewNote) -> Result<usize> { insert_into(notes::table).values(note).execute(db) }
+
+// Writes with a result.
+
+pub fn create(db: &mut Db, post: &NewPost) -> Result<Post> { insert_into(posts::table).values(post).get_result(db) }
+pub fn create_through_helper(db: &mut Db, post: &NewPost) -> Result<i64> { db.transaction(|db| insert_post(db, post)) }
+fn insert_post(db: &mut Db, post: &NewPost) -> Result<i64> { insert_into(posts::table).values(post).returning(posts::id).get_result(db) }
+pub fn retitle_returning(db: &mut Db, slug: &str) -> Result<Post> {
+    update(posts::table.filter(posts::slug.eq(slug))).set(posts::title.eq("new")).get_result(db)
+}
+pub fn retitle_several(db: &mut Db, old: &str) -> Result<Post> {
+    update(posts::table.filter(posts::title.eq(old))).set(posts::title.eq("new")).get_result(db)
+}
+pub fn retitle_and_fail(db: &mut Db, slug: &str) -> Result<Post> {
+    let post: Post = update(posts::table.filter(posts::slug.eq(slug))).set(posts::title.eq("new")).get_result(db)?;
+    if post.author_id == 11 {
+        return Err(diesel::result::Error::NotFound);
+    }
+    Ok(post)
+}
+/// A negative score is stored, but cannot be decoded.
+pub fn rescore_returning(db: &mut Db, slug: &str, score: i64) -> Result<Stars> {
+    update(posts::table.filter(posts::slug.eq(slug))).set(posts::score.eq(score)).returning((posts::id, posts::score)).get_result(db)
+}
+pub fn move_returning(db: &mut Db, id: i64) -> Result<Post> { update(posts::table.find(id)).set(posts::topic_id.eq(23)).get_result(db) }
+pub fn delete_returning(db: &mut Db, slug: &str) -> Result<Post> { diesel::delete(posts::table.filter(posts::slug.eq(slug))).get_result(db) }

@@ -1,0 +1,470 @@
+//! Reads and writes with SQL in strings.
+
+use hydracache::prelude::*;
+use sqlx::{Error, FromRow, Result, Sqlite, SqlitePool as Db, query, query_as, query_scalar};
+use uuid::Uuid;
+
+#[derive(Clone, Debug, FromRow)]
+pub struct Post { pub id: i64, pub topic_id: i64, pub author_id: i64, pub title: String }
+#[derive(Clone, Debug, FromRow)]
+pub struct User { pub id: i64, pub name: String }
+#[derive(Clone, Debug, FromRow)]
+pub struct Stars { pub id: i64, pub score: u8 }
+#[derive(Clone, Debug, FromRow)]
+pub struct Seat { pub id: i64, pub holder: String }
+#[derive(Clone, Debug, FromRow)]
+pub struct Slot { pub id: i64, pub code: String }
+/// Its `id` is not the post's.
+#[derive(Clone, Debug, FromRow)]
+pub struct Renamed { #[sqlx(rename = "author_id")] pub id: i64, #[sqlx(rename = "id")] pub number: i64, pub title: String }
+#[derive(Clone, Debug, FromRow)]
+pub struct Skipped { #[sqlx(skip)] pub id: i64, pub title: String }
+
+#[derive(Clone, Copy, Debug, KeySegment, sqlx::Type)]
+#[sqlx(transparent)]
+pub struct PostId(pub i64);
+
+/// The database gets it in lower case.
+#[derive(Clone, Debug, KeySegment)]
+pub struct Code(pub String);
+impl sqlx::Type<Sqlite> for Code {
+    fn type_info() -> sqlx::sqlite::SqliteTypeInfo { <String as sqlx::Type<Sqlite>>::type_info() }
+}
+impl sqlx::Encode<'_, Sqlite> for Code {
+    fn encode_by_ref(&self, buffer: &mut <Sqlite as sqlx::Database>::ArgumentBuffer) -> Result<sqlx::encode::IsNull, sqlx::error::BoxDynError> {
+        <String as sqlx::Encode<Sqlite>>::encode(self.0.to_lowercase(), buffer)
+    }
+}
+
+// Reads by a key.
+
+#[cached(skip(db))]
+pub async fn post(db: &Db, id: i64) -> Result<Option<Post>> {
+    query_as("select id, topic_id, author_id, title from posts where id = $1").bind(id).fetch_optional(db).await
+}
+#[cached(skip(db))]
+pub async fn by_cast(db: &Db, id: u64) -> Result<Option<String>> {
+    query_scalar("select title from posts where id = $1").bind(id as i64).fetch_optional(db).await
+}
+#[cached(skip(db))]
+pub async fn by_newtype(db: &Db, id: PostId) -> Result<String> {
+    query_scalar("select title from posts where id = $1").bind(id).fetch_one(db).await
+}
+#[cached(skip(db))]
+pub async fn by_arithmetic(db: &Db, id: i64) -> Result<Option<String>> {
+    query_scalar("select title from posts where id = $1").bind(id + 1).fetch_optional(db).await
+}
+#[cached(skip(db))]
+pub async fn by_digits(db: &Db, id: &str) -> Result<Option<String>> {
+    query_scalar("select title from posts where id = $1").bind(id).fetch_optional(db).await
+}
+#[cached(skip(db))]
+pub async fn by_slug(db: &Db, slug: &str) -> Result<Option<Post>> {
+    query_as("select id, topic_id, author_id, title from posts where slug = $1").bind(slug).fetch_optional(db).await
+}
+#[cached(skip(db))]
+pub async fn by_lowercase(db: &Db, slug: &str) -> Result<Option<Post>> {
+    query_as("select id, topic_id, author_id, title from posts where slug = $1").bind(slug.to_lowercase()).fetch_optional(db).await
+}
+#[cached(skip(db))]
+pub async fn by_email(db: &Db, email: String) -> Result<User> {
+    query_as("select id, name from users where email = $1").bind(email.as_str()).fetch_one(db).await
+}
+#[cached(skip(db))]
+pub async fn token(db: &Db, id: Uuid) -> Result<Option<i64>> {
+    query_scalar("select uses from tokens where id = $1").bind(id.to_string()).fetch_optional(db).await
+}
+#[cached(skip(db))]
+pub async fn nick(db: &Db, name: &str) -> Result<Option<i64>> {
+    query_scalar("select uses from nicks where name = $1").bind(name).fetch_optional(db).await
+}
+#[cached(skip(db))]
+pub async fn label(db: &Db, name: &str) -> Result<Option<i64>> {
+    query_scalar("select uses from labels where name = $1").bind(name).fetch_optional(db).await
+}
+#[cached(skip(db))]
+pub async fn note(db: &Db, code: &str) -> Result<Option<String>> {
+    query_scalar("select body from notes where code = $1").bind(code).fetch_optional(db).await
+}
+#[cached(skip(db))]
+pub async fn note_in_any_case(db: &Db, code: &str) -> Result<Option<String>> {
+    query_scalar("select body from notes where code = $1 collate nocase").bind(code).fetch_optional(db).await
+}
+
+// Reads that may get the tags of their rows.
+
+#[cached(skip(db))]
+pub async fn list(db: &Db, topic: i64) -> Result<Vec<Post>> {
+    query_as("select id, topic_id, author_id, title from posts where topic_id = $1 order by score").bind(topic).fetch_all(db).await
+}
+#[cached(skip(db))]
+pub async fn filtered(db: &Db, topic: i64) -> Result<Vec<Post>> {
+    query_as("select id, topic_id, author_id, title from posts where topic_id = $1 and score > 2 order by id").bind(topic).fetch_all(db).await
+}
+#[cached(skip(db))]
+pub async fn page(db: &Db, topic: i64, page: i64) -> Result<Vec<Post>> {
+    let select = query_as("select id, topic_id, author_id, title from posts where topic_id = $1 order by score desc limit 2 offset $2");
+    select.bind(topic).bind(page * 2).fetch_all(db).await
+}
+#[cached(skip(db))]
+pub async fn page_by_position(db: &Db, topic: i64) -> Result<Vec<Post>> {
+    query_as("select id, topic_id, author_id, title from posts where topic_id = $1 order by 4, 1 limit 1").bind(topic).fetch_all(db).await
+}
+#[cached(skip(db))]
+pub async fn page_by_alias(db: &Db, topic: i64) -> Result<Vec<Seat>> {
+    query_as("select id, title as holder from posts where topic_id = $1 order by holder, id limit 1").bind(topic).fetch_all(db).await
+}
+#[cached(skip(db))]
+pub async fn first(db: &Db, topic: i64) -> Result<Option<Post>> {
+    query_as("select id, topic_id, author_id, title from posts where topic_id = $1 order by score desc").bind(topic).fetch_optional(db).await
+}
+#[cached(skip(db))]
+pub async fn top(db: &Db, limit: i64) -> Result<Vec<Post>> {
+    query_as("select id, topic_id, author_id, title from posts order by score desc limit $1").bind(limit).fetch_all(db).await
+}
+#[cached(skip(db))]
+pub async fn mapped(db: &Db, author: i64) -> Result<Vec<User>> {
+    let rows = query_as("select id, title from posts where author_id = $1 order by id").bind(author).fetch_all(db).await?;
+    Ok(rows.into_iter().map(|(id, name)| User { id, name }).collect())
+}
+#[cached(skip(db))]
+pub async fn tuples(db: &Db, topic: i64) -> Result<Vec<(String, i64)>> {
+    query_as("select title, id from posts where topic_id = $1 order by id").bind(topic).fetch_all(db).await
+}
+#[cached(skip(db))]
+pub async fn through_helper(db: &Db, topic: i64) -> Result<Vec<Post>> {
+    select_posts(db, topic).await
+}
+async fn select_posts(db: &Db, parent: i64) -> Result<Vec<Post>> {
+    query_as("select * from posts where topic_id = $1 order by id").bind(parent).fetch_all(db).await
+}
+#[cached(skip(db))]
+pub async fn joined(db: &Db, topic: i64) -> Result<Vec<Post>> {
+    let select = query_as("select p.id, p.topic_id, p.author_id, p.title || u.name as title from posts p join users u on u.id = p.author_id
+        where p.topic_id = $1 and u.active order by p.id");
+    select.bind(topic).fetch_all(db).await
+}
+#[cached(skip(db))]
+pub async fn left_joined(db: &Db, topic: i64) -> Result<Vec<Post>> {
+    let select = query_as("select p.id, p.topic_id, p.author_id, coalesce(b.reason, p.title) as title from posts p
+        left join bans b on b.user_id = p.author_id where p.topic_id = $1 order by p.id");
+    select.bind(topic).fetch_all(db).await
+}
+#[cached(skip(db))]
+pub async fn in_plain_view(db: &Db, topic: i64) -> Result<Vec<Post>> {
+    query_as("select * from liked where topic_id = $1 order by id").bind(topic).fetch_all(db).await
+}
+#[cached(skip(db))]
+pub async fn search(db: &Db, start: &str) -> Result<Vec<Post>> {
+    query_as("select id, topic_id, author_id, title from posts where title like $1 || '%' order by id").bind(start).fetch_all(db).await
+}
+#[cached(skip(db))]
+pub async fn either(db: &Db, topic: i64) -> Result<Vec<Post>> {
+    query_as("select id, topic_id, author_id, title from posts where topic_id = $1 or score > 8 order by id").bind(topic).fetch_all(db).await
+}
+#[cached(skip(db))]
+pub async fn seats(db: &Db, room: i64) -> Result<Vec<Seat>> {
+    query_as("select id, holder from seats where room = $1 order by id").bind(room).fetch_all(db).await
+}
+#[cached(skip(db))]
+pub async fn slots(db: &Db, room: i64) -> Result<Vec<Slot>> {
+    query_as("select id, code from slots where room = $1 order by id").bind(room).fetch_all(db).await
+}
+/// One row has a negative score, so this fails for its topic.
+#[cached(skip(db))]
+pub async fn stars(db: &Db, topic: i64) -> Result<Vec<Stars>> {
+    query_as("select id, score from posts where topic_id = $1 order by id").bind(topic).fetch_all(db).await
+}
+#[cached(skip(db))]
+pub async fn caller_of_stars(db: &Db, topic: i64) -> Option<Vec<Stars>> {
+    stars(db, topic).await.ok()
+}
+
+// Reads that depend on rows which they do not hold.
+
+#[cached(skip(db))]
+pub async fn count(db: &Db, topic: i64) -> Result<i64> {
+    query_scalar("select count(*) from posts where topic_id = $1").bind(topic).fetch_one(db).await
+}
+#[cached(skip(db))]
+pub async fn whole_table(db: &Db) -> Result<Vec<Post>> {
+    query_as("select id, topic_id, author_id, title from posts order by id").fetch_all(db).await
+}
+#[cached(skip(db))]
+pub async fn grouped(db: &Db, topic: i64) -> Result<Vec<(i64, i64)>> {
+    query_as("select id, max(score) from posts where topic_id = $1 group by author_id order by id").bind(topic).fetch_all(db).await
+}
+#[cached(skip(db))]
+pub async fn distinct(db: &Db, topic: i64) -> Result<Vec<User>> {
+    let select = query_as("select distinct u.id, p.title as name from posts p join users u on u.id = p.author_id where p.topic_id = $1 order by 1, 2");
+    select.bind(topic).fetch_all(db).await
+}
+#[cached(skip(db))]
+pub async fn anti_join(db: &Db, topic: i64) -> Result<Vec<Post>> {
+    let select = query_as("select p.id, p.topic_id, p.author_id, p.title from posts p left join bans b on b.user_id = p.author_id
+        where p.topic_id = $1 and b.user_id is null order by p.id");
+    select.bind(topic).fetch_all(db).await
+}
+#[cached(skip(db))]
+pub async fn hidden_anti_join(db: &Db, topic: i64) -> Result<Vec<Post>> {
+    let select = query_as("select p.id, p.topic_id, p.author_id, p.title from posts p left join bans b on b.user_id = p.author_id
+        where p.topic_id = $1 and coalesce(b.reason, '') = '' order by p.id");
+    select.bind(topic).fetch_all(db).await
+}
+#[cached(skip(db))]
+pub async fn subquery(db: &Db, topic: i64) -> Result<Vec<Post>> {
+    let select = query_as("select id, topic_id, author_id, title from posts where topic_id = $1 and score < (select max(score) from posts) order by id");
+    select.bind(topic).fetch_all(db).await
+}
+#[cached(skip(db))]
+pub async fn self_join(db: &Db, topic: i64) -> Result<Vec<Post>> {
+    let select = query_as("select p.id, p.topic_id, p.author_id, up.title from posts p join posts up on up.id = p.parent_id where p.topic_id = $1 order by p.id");
+    select.bind(topic).fetch_all(db).await
+}
+#[cached(skip(db))]
+pub async fn window(db: &Db, topic: i64) -> Result<Vec<(i64, i64)>> {
+    query_as("select id, sum(score) over () from posts where topic_id = $1 order by id limit 1").bind(topic).fetch_all(db).await
+}
+#[cached(skip(db))]
+pub async fn except(db: &Db, topic: i64) -> Result<Vec<Seat>> {
+    let select = query_as("select id, slug as holder from posts where topic_id = $1 except select parent_id, 'b' from posts order by 1");
+    select.bind(topic).fetch_all(db).await
+}
+#[cached(skip(db))]
+pub async fn in_limited_view(db: &Db, topic: i64) -> Result<Vec<Post>> {
+    query_as("select * from best where topic_id = $1 order by id").bind(topic).fetch_all(db).await
+}
+#[cached(skip(db))]
+pub async fn two_ids(db: &Db, topic: i64) -> Result<Vec<Post>> {
+    query_as("select * from posts p join users u on u.id = p.author_id where p.topic_id = $1 order by p.id").bind(topic).fetch_all(db).await
+}
+#[cached(skip(db))]
+pub async fn renamed(db: &Db, topic: i64) -> Result<Vec<Renamed>> {
+    query_as("select id, author_id, title from posts where topic_id = $1 order by id").bind(topic).fetch_all(db).await
+}
+#[cached(skip(db))]
+pub async fn skipped(db: &Db, topic: i64) -> Result<Vec<Skipped>> {
+    query_as("select id, title from posts where topic_id = $1 order by id").bind(topic).fetch_all(db).await
+}
+#[cached(skip(db))]
+pub async fn filtered_in_rust(db: &Db, topic: i64) -> Result<Vec<Post>> {
+    Ok(select_posts(db, topic).await?.into_iter().filter(|post| post.title != "same").collect())
+}
+#[cached(skip(db))]
+pub async fn retained(db: &Db, topic: i64) -> Result<Vec<Post>> {
+    let mut posts = select_posts(db, topic).await?;
+    posts.retain(|post| post.title != "same");
+    Ok(posts)
+}
+#[cached(skip(db))]
+pub async fn filtered_option(db: &Db, slug: &str) -> Result<Option<Post>> {
+    let post: Option<Post> = query_as("select * from posts where slug = $1").bind(slug).fetch_optional(db).await?;
+    Ok(post.filter(|post| post.title != "same"))
+}
+#[cached(skip(db))]
+pub async fn early_return(db: &Db, topic: i64) -> Result<Vec<Post>> {
+    let posts = select_posts(db, topic).await?;
+    if posts.iter().any(|post| post.title == "third") {
+        return Ok(Vec::new());
+    }
+    Ok(posts)
+}
+#[cached(skip(db))]
+pub async fn swallowed_error(db: &Db, topic: i64) -> Vec<Stars> {
+    query_as("select id, score from posts where topic_id = $1 order by id").bind(topic).fetch_all(db).await.unwrap_or_default()
+}
+#[cached(skip(db))]
+pub async fn error_as_none(db: &Db, slug: &str) -> Option<Stars> {
+    query_as("select id, score from posts where slug = $1").bind(slug).fetch_one(db).await.ok()
+}
+#[cached(skip(db))]
+pub async fn mapped_to_another_id(db: &Db, topic: i64) -> Result<Vec<Post>> {
+    Ok(select_posts(db, topic).await?.into_iter().map(|post| Post { id: post.id + 100, ..post }).collect())
+}
+
+// Writes by a key.
+
+pub async fn retitle(db: &Db, id: i64, title: &str) -> Result<()> {
+    query("update posts set title = $2 where id = $1").bind(id).bind(title).execute(db).await.map(drop)
+}
+pub async fn retitle_by_cast(db: &Db, id: u64) -> Result<()> {
+    query("update posts set title = 'new' where id = $1").bind(id as i64).execute(db).await.map(drop)
+}
+pub async fn retitle_by_narrow_cast(db: &Db, id: i64) -> Result<()> {
+    query("update posts set title = 'new' where id = $1").bind(id as u8 as i64).execute(db).await.map(drop)
+}
+pub async fn retitle_by_field(db: &Db, id: PostId) -> Result<()> {
+    query("update posts set title = 'new' where id = $1").bind(id.0).execute(db).await.map(drop)
+}
+pub async fn retitle_by_digits(db: &Db, id: &str) -> Result<()> {
+    query("update posts set title = 'new' where id = $1").bind(id).execute(db).await.map(drop)
+}
+pub async fn retitle_by_slug(db: &Db, slug: String) -> Result<()> {
+    query("update posts set title = 'new' where slug = $1").bind(slug.clone()).execute(db).await.map(drop)
+}
+pub async fn retitle_by_lowercase(db: &Db, slug: &str) -> Result<()> {
+    query("update posts set title = 'new' where slug = $1").bind(slug.to_lowercase()).execute(db).await.map(drop)
+}
+pub async fn retitle_either(db: &Db, id: i64) -> Result<()> {
+    query("update posts set title = 'new' where id = $1 or parent_id = $1").bind(id).execute(db).await.map(drop)
+}
+pub async fn retitle_each(db: &Db, ids: &[i64]) -> Result<()> {
+    for id in ids {
+        query("update posts set title = 'new' where id = $1").bind(id).execute(db).await?;
+    }
+    Ok(())
+}
+pub async fn retitle_topic(db: &Db, topic: i64) -> Result<()> {
+    query("update posts set title = 'new' where topic_id = $1").bind(topic).execute(db).await.map(drop)
+}
+pub async fn rescore(db: &Db, id: i64, score: i64) -> Result<()> {
+    query("update posts set score = $2 where id = $1").bind(id).bind(score).execute(db).await.map(drop)
+}
+pub async fn reslug(db: &Db, id: i64, slug: &str) -> Result<()> {
+    query("update posts set slug = $2 where id = $1").bind(id).bind(slug).execute(db).await.map(drop)
+}
+pub async fn reslug_or_replace(db: &Db, id: i64, slug: &str) -> Result<()> {
+    query("update or replace posts set slug = $2 where id = $1").bind(id).bind(slug).execute(db).await.map(drop)
+}
+pub async fn move_post(db: &Db, id: i64, topic: i64) -> Result<()> {
+    query("update posts set topic_id = $2 where id = $1").bind(id).bind(topic).execute(db).await.map(drop)
+}
+pub async fn hand_over(db: &Db, id: i64, author: i64) -> Result<()> {
+    query("update posts set author_id = $2 where id = $1").bind(id).bind(author).execute(db).await.map(drop)
+}
+pub async fn save(db: &Db, post: &Post) -> Result<()> {
+    let update = query("update posts set topic_id = $2, author_id = $3, title = $4 where id = $1");
+    update.bind(post.id).bind(post.topic_id).bind(post.author_id).bind(&post.title).execute(db).await.map(drop)
+}
+pub async fn delete(db: &Db, id: i64) -> Result<()> {
+    query("delete from posts where id = $1").bind(id).execute(db).await.map(drop)
+}
+pub async fn insert(db: &Db, id: i64, topic: i64, slug: &str) -> Result<()> {
+    let insert = query("insert into posts (id, topic_id, author_id, slug, title, score) values ($1, $2, 11, $3, 'new', 7)");
+    insert.bind(id).bind(topic).bind(slug).execute(db).await.map(drop)
+}
+pub async fn insert_optional_id(db: &Db, id: Option<i64>) -> Result<()> {
+    query("insert into posts (id, author_id, slug, title, score) values ($1, 11, 'z', 'new', 7)").bind(id).execute(db).await.map(drop)
+}
+pub async fn upsert_by_slug(db: &Db, id: i64, topic: i64, slug: &str) -> Result<()> {
+    let upsert = query("insert into posts (id, topic_id, author_id, slug, title, score) values ($1, $2, 11, $3, 'new', 7)
+        on conflict (slug) do update set title = excluded.title");
+    upsert.bind(id).bind(topic).bind(slug).execute(db).await.map(drop)
+}
+pub async fn upsert_by_id(db: &Db, id: i64, topic: i64, slug: &str) -> Result<()> {
+    let upsert = query("insert into posts (id, topic_id, author_id, slug, title, score) values ($1, $2, 11, $3, 'new', 7)
+        on conflict (id) do update set score = excluded.score");
+    upsert.bind(id).bind(topic).bind(slug).execute(db).await.map(drop)
+}
+pub async fn replace(db: &Db, id: i64, topic: i64, slug: &str) -> Result<()> {
+    let insert = query("insert or replace into posts (id, topic_id, author_id, slug, title, score) values ($1, $2, 11, $3, 'new', 7)");
+    insert.bind(id).bind(topic).bind(slug).execute(db).await.map(drop)
+}
+pub async fn rename_user(db: &Db, id: i64) -> Result<()> {
+    query("update users set name = 'new' where id = $1").bind(id).execute(db).await.map(drop)
+}
+pub async fn set_active(db: &Db, id: i64, active: bool) -> Result<()> {
+    query("update users set active = $2 where id = $1").bind(id).bind(active).execute(db).await.map(drop)
+}
+pub async fn delete_user(db: &Db, id: i64) -> Result<()> {
+    query("delete from users where id = $1").bind(id).execute(db).await.map(drop)
+}
+pub async fn delete_topic(db: &Db, id: i64) -> Result<()> {
+    query("delete from topics where id = $1").bind(id).execute(db).await.map(drop)
+}
+pub async fn ban(db: &Db, user: i64) -> Result<()> {
+    query("insert into bans (user_id, reason) values ($1, 'new')").bind(user).execute(db).await.map(drop)
+}
+pub async fn unban(db: &Db, user: i64) -> Result<()> {
+    query("delete from bans where user_id = $1").bind(user).execute(db).await.map(drop)
+}
+pub async fn renumber_seat(db: &Db, id: i64, new: i64) -> Result<()> {
+    query("update seats set id = $2 where id = $1").bind(id).bind(new).execute(db).await.map(drop)
+}
+/// The table's constraint deletes the row that had the code.
+pub async fn recode_slot(db: &Db, id: i64, code: &str) -> Result<()> {
+    query("update slots set code = $2 where id = $1").bind(id).bind(code).execute(db).await.map(drop)
+}
+pub async fn put_token(db: &Db, id: Uuid) -> Result<()> {
+    query("insert into tokens (id, uses) values ($1, 9) on conflict (id) do update set uses = 9").bind(id.to_string()).execute(db).await.map(drop)
+}
+pub async fn use_nick(db: &Db, name: &str) -> Result<()> {
+    query("update nicks set uses = 9 where name = $1").bind(name).execute(db).await.map(drop)
+}
+pub async fn put_label(db: &Db, name: &str) -> Result<()> {
+    let upsert = query("insert into labels (name, uses) values ($1, 9) on conflict (name collate nocase) do update set uses = 9");
+    upsert.bind(name).execute(db).await.map(drop)
+}
+pub async fn put_label_without_target(db: &Db, name: &str) -> Result<()> {
+    query("insert into labels (name, uses) values ($1, 9) on conflict do update set uses = 9").bind(name).execute(db).await.map(drop)
+}
+pub async fn edit_note(db: &Db, code: &str) -> Result<()> {
+    query("update notes set body = 'new' where code = $1").bind(code).execute(db).await.map(drop)
+}
+pub async fn edit_note_by_wrapper(db: &Db, code: &Code) -> Result<()> {
+    query("update notes set body = 'new' where code = $1").bind(code).execute(db).await.map(drop)
+}
+
+// Writes with a result.
+
+pub async fn create(db: &Db, topic: i64) -> Result<Post> {
+    query_as("insert into posts (topic_id, author_id, slug, title, score) values ($1, 11, 'z', 'new', 7) returning *").bind(topic).fetch_one(db).await
+}
+pub async fn create_through_helper(db: &Db, topic: i64) -> Result<i64> {
+    let mut tx = db.begin().await?;
+    let id = insert_post(&mut tx, topic).await?;
+    tx.commit().await?;
+    Ok(id)
+}
+async fn insert_post(tx: &mut sqlx::Transaction<'_, Sqlite>, topic: i64) -> Result<i64> {
+    let insert = query_scalar("insert into posts (topic_id, author_id, slug, title, score) values ($1, 11, 'z', 'new', 7) returning id");
+    insert.bind(topic).fetch_one(&mut **tx).await
+}
+pub async fn retitle_returning(db: &Db, slug: &str) -> Result<Post> {
+    query_as("update posts set title = 'new' where slug = $1 returning *").bind(slug).fetch_one(db).await
+}
+pub async fn retitle_several(db: &Db, old: &str) -> Result<Post> {
+    query_as("update posts set title = 'new' where title = $1 returning *").bind(old).fetch_one(db).await
+}
+pub async fn retitle_and_return_another(db: &Db, slug: &str) -> Result<Post> {
+    let mut tx = db.begin().await?;
+    let _: Post = query_as("update posts set title = 'new' where slug = $1 returning *").bind(slug).fetch_one(&mut *tx).await?;
+    let other = query_as("select * from posts where id = 6").fetch_one(&mut *tx).await?;
+    tx.commit().await?;
+    Ok(other)
+}
+pub async fn retitle_and_change_result(db: &Db, slug: &str) -> Result<Post> {
+    let mut post: Post = query_as("update posts set title = 'new' where slug = $1 returning *").bind(slug).fetch_one(db).await?;
+    post.id = 0;
+    post.topic_id = 0;
+    Ok(post)
+}
+pub async fn retitle_and_fail(db: &Db, slug: &str) -> Result<Post> {
+    let post: Post = query_as("update posts set title = 'new' where slug = $1 returning *").bind(slug).fetch_one(db).await?;
+    if post.author_id == 11 {
+        return Err(Error::RowNotFound);
+    }
+    Ok(post)
+}
+/// A negative score is stored, but cannot be decoded.
+pub async fn rescore_returning(db: &Db, slug: &str, score: i64) -> Result<Stars> {
+    query_as("update posts set score = $2 where slug = $1 returning id, score").bind(slug).bind(score).fetch_one(db).await
+}
+pub async fn rescore_or_none(db: &Db, slug: &str, score: i64) -> Option<Stars> {
+    query_as("update posts set score = $2 where slug = $1 returning id, score").bind(slug).bind(score).fetch_one(db).await.ok()
+}
+pub async fn move_on(db: &Db, id: i64) -> Result<Post> {
+    query_as("update posts set topic_id = 43 - topic_id where id = $1 returning *").bind(id).fetch_one(db).await
+}
+pub async fn delete_returning(db: &Db, slug: &str) -> Result<Option<Post>> {
+    query_as("delete from posts where slug = $1 returning *").bind(slug).fetch_optional(db).await
+}
+pub async fn upsert_returning(db: &Db, topic: i64, slug: &str) -> Result<Post> {
+    let upsert = query_as("insert into posts (topic_id, author_id, slug, title, score) values ($1, 11, $2, 'new', 7)
+        on conflict (slug) do update set topic_id = excluded.topic_id returning *");
+    upsert.bind(topic).bind(slug).fetch_one(db).await
+}
+pub async fn sync_user(db: &Db, email: &str) -> Result<User> {
+    let upsert = query_as("insert into users (name, email, active) values ('new', $1, 1) on conflict (email) do update set name = 'new' returning id, name");
+    upsert.bind(email).fetch_one(db).await
+}
