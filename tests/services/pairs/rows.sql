@@ -1,6 +1,6 @@
 -- The tables have different ids, so that a tag with the wrong argument matches nothing.
 delete from posts; delete from bans; delete from users; delete from topics; delete from seats;
-delete from notes; delete from tokens; delete from nicks; delete from labels; delete from slots;
+delete from notes; delete from tokens; delete from nicks; delete from labels; delete from slots; delete from cards;
 insert into users values (11, 'one', 'a', 1), (12, 'two', 'b', 1), (13, 'three', 'c', 0);
 insert into bans values (12, 'spam');
 insert into topics values (21, 'tea'), (22, 'milk'), (23, 'empty');
@@ -13,3 +13,4 @@ insert into tokens values ('00000000-0000-0000-0000-00000000000a', 1), ('0000000
 insert into nicks values ('a', 1), ('b', 2);
 insert into labels values ('a', 1), ('b', 2);
 insert into slots values (1, 21, 'a'), (2, 22, 'b');
+insert into cards values (1, 21, 'a'), (2, 22, 'a'), (3, 21, 'bb');

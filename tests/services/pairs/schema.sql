@@ -12,6 +12,7 @@ create table posts (
 );
 create view liked as select id, topic_id, author_id, title from posts where score > 2;
 create view best as select id, topic_id, author_id, title from posts order by score desc limit 3;
+create view swapped (author_id, topic_id, id, title) as select id, topic_id, author_id, title from posts;
 
 -- A write changes the key of a seat, and a hook or a conversion that of a note.
 create table seats (id integer primary key, room integer not null, holder text not null);
@@ -22,3 +23,7 @@ create table nicks (name text primary key not null collate nocase, uses integer 
 create table labels (name text primary key not null, uses integer not null);
 create unique index labels_in_any_case on labels (name collate nocase);
 create table slots (id integer primary key, room integer not null, code text not null unique on conflict replace);
+
+-- A card's size follows its text, which is unique only in one room.
+create table cards (id integer primary key, room integer not null, text text not null, size integer generated always as (length(text)));
+create unique index cards_of_one_room on cards (text) where room = 23;

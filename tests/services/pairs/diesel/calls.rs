@@ -47,9 +47,11 @@ pub fn reads(&Database(db): &Database) -> Vec<Call> {
             two_queries(of!(db), topic), swallowed_error(of!(db), topic);
         for topic in [21] =>
             whole_table(of!(db)), grouped(of!(db), topic), distinct(of!(db), topic), anti_join(of!(db), topic),
-            subquery(of!(db), topic), self_join(of!(db), topic), in_limited_view(of!(db), topic);
+            subquery(of!(db), topic), self_join(of!(db), topic), in_limited_view(of!(db), topic),
+            selected_twice(of!(db), topic), second_order(of!(db), topic), filter_in_sql(of!(db), topic);
         for (topic, number) in PAGES => page(of!(db), topic, number);
-        for author in [11, 12] => through_helper(of!(db), author), belonging(of!(db), author), filtered_in_rust(of!(db), author);
+        for author in [11, 12] => through_helper(of!(db), author), belonging(of!(db), author), filtered_in_rust(of!(db), author),
+            helper_twice(of!(db), author);
     }
 }
 

@@ -202,6 +202,24 @@ pub fn filtered_in_rust(db: &mut Db, author: i64) -> Result<Vec<Post>> {
 pub fn swallowed_error(db: &mut Db, topic: i64) -> Vec<Stars> {
     posts::table.filter(posts::topic_id.eq(topic)).select((posts::id, posts::score)).load(db).unwrap_or_default()
 }
+#[cached(skip(db))]
+pub fn selected_twice(db: &mut Db, topic: i64) -> Result<Vec<Line>> {
+    let query = posts::table.filter(posts::topic_id.eq(topic)).select((posts::id, posts::author_id, posts::title));
+    query.select((posts::author_id, posts::id, posts::title)).load(db)
+}
+#[cached(skip(db))]
+pub fn second_order(db: &mut Db, topic: i64) -> Result<Vec<Post>> {
+    posts::table.filter(posts::topic_id.eq(topic)).order(posts::topic_id).then_order_by(posts::score).limit(1).load(db)
+}
+#[cached(skip(db))]
+pub fn filter_in_sql(db: &mut Db, topic: i64) -> Result<Vec<Post>> {
+    posts::table.filter(posts::topic_id.eq(topic)).filter(diesel::dsl::sql::<diesel::sql_types::Bool>("score > 2")).load(db)
+}
+#[cached(skip(db))]
+pub fn helper_twice(db: &mut Db, author: i64) -> Result<Vec<Post>> {
+    let own = select_posts(db, author)?;
+    select_posts(db, if own.iter().any(|post| post.title == "new") { 14 } else { 13 })
+}
 
 // Writes by a key.
 

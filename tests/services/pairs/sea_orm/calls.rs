@@ -65,9 +65,11 @@ pub fn writes(&Database(db): &Database) -> Vec<Call> {
         for (id, topic) in [(1, 22), (5, 23)] =>
             move_post(db, id, topic), move_in_a_helper(db, id, topic), move_by_column(db, id, topic), move_in_a_branch(db, id, topic),
             save(db, model(id, topic)), delete_model(db, model(id, topic)), insert_and_retitle(db, id, topic);
+        for id in [None, Some(1)] => save_new_or_old(db, id, 23);
+        for id in [3, 1] => renumber_room(db, id), retitle_two(db, id);
         for slug in ["a", "b"] => retitle_by_slug(db, slug);
         for (id, score) in [(3, 10), (1, 0), (5, 2), (6, 3)] => rescore(db, id, score);
-        for (id, topic) in [(7, 21), (-1, 23)] => insert(db, id, topic, "z");
+        for (id, topic) in [(7, 21), (8, 23)] => insert(db, id, topic, "z");
         for topic in [Some(23), None] => insert_with_default(db, topic);
         for (id, topic, slug) in [(7, 23, "z"), (7, 23, "a"), (3, 22, "z")] => upsert_by_slug(db, id, topic, slug), upsert_by_id(db, id, topic, slug);
         for topic in [21, 22] => move_all(db, topic, 23), delete_topic(db, topic), create(db, topic), create_through_helper(db, topic);

@@ -347,6 +347,26 @@ pub async fn upsert_by_id(db: &Db, id: i64, topic: i64, slug: &str) -> Result<()
     };
     post::Entity::insert(post).on_conflict(OnConflict::column(post::Column::Id).update_column(post::Column::Score).to_owned()).exec(db).await.map(drop)
 }
+pub async fn save_new_or_old(db: &Db, id: Option<i64>, topic: i64) -> Result<(), DbErr> {
+    let mut post = new_post(topic);
+    if let Some(id) = id {
+        post.id = Set(id);
+    }
+    post.save(db).await.map(drop)
+}
+/// The key in the model is a new value, and selects no row.
+pub async fn renumber_room(db: &Db, id: i64) -> Result<(), DbErr> {
+    let seat = seat::ActiveModel { id: Set(id), holder: Set("new".to_owned()), ..Default::default() };
+    seat::Entity::update_many().set(seat).filter(seat::Column::Room.eq(21)).exec(db).await.map(drop)
+}
+pub async fn retitle_two(db: &Db, id: i64) -> Result<(), DbErr> {
+    let tx = db.begin().await?;
+    let mut post = post::ActiveModel { id: Set(id), title: Set("new".to_owned()), ..Default::default() };
+    post.clone().update(&tx).await?;
+    post.id = Set(2);
+    post.update(&tx).await?;
+    tx.commit().await
+}
 pub async fn rename_user(db: &Db, id: i64) -> Result<(), DbErr> {
     user::ActiveModel { id: Set(id), name: Set("new".to_owned()), ..Default::default() }.update(db).await.map(drop)
 }

@@ -52,6 +52,13 @@ pub fn reads(&Database(db): &Database) -> Vec<Call> {
             renamed(db, topic), skipped(db, topic), filtered_in_rust(db, topic), retained(db, topic),
             early_return(db, topic), mapped_to_another_id(db, topic);
         for (topic, number) in PAGES => page(db, topic, number);
+        for slug in ["a", "c", "z"] => liked_by_slug(db, slug), liked_or_error(db, slug), caller_of_liked(db, slug);
+        for topic in [21] =>
+            joined_on_a_filter(db, topic), joined_child(db, topic), first_child(db, topic), page_by_parent(db, topic),
+            shortest_card(db, topic), in_swapped_view(db, topic), decoded_by_hand(db, topic), mapped_by_the_driver(db, topic),
+            helper_twice(db, topic), mapped_with_another_list(db, topic);
+        for number in [1, 3] => nicks(db, number), labels(db, number), cards_of_size(db, number), count_of_size(db, number), siblings(db, number);
+        for text in ["a"] => card_by_text(db, text);
         for limit in [1, 3] => top(db, limit);
         for author in [11, 12] => mapped(db, author);
         for start in ["s", "n"] => search(db, start);
@@ -68,7 +75,8 @@ pub fn writes(&Database(db): &Database) -> Vec<Call> {
         for id in ["1", "01"] => retitle_by_digits(db, id);
         for slug in ["a", "b"] =>
             retitle_by_slug(db, slug.to_owned()), retitle_returning(db, slug), retitle_and_return_another(db, slug),
-            retitle_and_change_result(db, slug), retitle_and_fail(db, slug), delete_returning(db, slug);
+            retitle_and_change_result(db, slug), retitle_and_fail(db, slug), delete_returning(db, slug),
+            retitle_twice(db, slug), move_and_retitle(db, slug);
         for name in ["a", "A"] =>
             retitle_by_lowercase(db, name), use_nick(db, name), put_label(db, name), put_label_without_target(db, name),
             edit_note(db, name), edit_note_by_wrapper(db, &Code(name.to_owned()));
@@ -85,8 +93,10 @@ pub fn writes(&Database(db): &Database) -> Vec<Call> {
             upsert_by_slug(db, id, topic, slug), upsert_by_id(db, id, topic, slug), replace(db, id, topic, slug);
         for (topic, slug) in [(23, "a"), (21, "z")] => upsert_returning(db, topic, slug);
         for id in [11, 12] => rename_user(db, id), delete_user(db, id), ban(db, id);
-        for id in [12, 11] => unban(db, id);
+        for id in [12, 11] => unban(db, id), reword_ban(db, id);
         for (id, active) in [(13, true), (11, false)] => set_active(db, id, active);
+        for (id, text) in [(1, "ccc"), (3, "")] => rewrite_card(db, id, text), delete_card(db, id);
+        for text in ["a", "bb"] => move_cards(db, text);
         for email in ["a", "z"] => sync_user(db, email);
         for (id, new) in [(1, 3), (2, 4)] => renumber_seat(db, id, new);
         for (id, code) in [(1, "z"), (1, "b")] => recode_slot(db, id, code);

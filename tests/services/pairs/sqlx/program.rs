@@ -1,7 +1,8 @@
 //! Reads and writes with SQL in strings.
 
 use hydracache::prelude::*;
-use sqlx::{Error, FromRow, Result, Sqlite, SqlitePool as Db, query, query_as, query_scalar};
+use sqlx::sqlite::SqliteRow;
+use sqlx::{Error, FromRow, Result, Row as _, Sqlite, SqlitePool as Db, query, query_as, query_scalar};
 use uuid::Uuid;
 
 #[derive(Clone, Debug, FromRow)]
@@ -19,6 +20,13 @@ pub struct Slot { pub id: i64, pub code: String }
 pub struct Renamed { #[sqlx(rename = "author_id")] pub id: i64, #[sqlx(rename = "id")] pub number: i64, pub title: String }
 #[derive(Clone, Debug, FromRow)]
 pub struct Skipped { #[sqlx(skip)] pub id: i64, pub title: String }
+#[derive(Clone, Debug, FromRow)]
+pub struct Card { pub id: i64, pub room: i64, pub size: i64, pub text: String }
+#[derive(Clone, Debug)]
+pub struct ByHand { pub id: i64, pub title: String }
+impl FromRow<'_, SqliteRow> for ByHand {
+    fn from_row(row: &SqliteRow) -> Result<Self> { Ok(Self { id: row.try_get("author_id")?, title: row.try_get("title")? }) }
+}
 
 #[derive(Clone, Copy, Debug, KeySegment, sqlx::Type)]
 #[sqlx(transparent)]
@@ -170,6 +178,60 @@ pub async fn seats(db: &Db, room: i64) -> Result<Vec<Seat>> {
 pub async fn slots(db: &Db, room: i64) -> Result<Vec<Slot>> {
     query_as("select id, code from slots where room = $1 order by id").bind(room).fetch_all(db).await
 }
+#[cached(skip(db))]
+pub async fn liked_by_slug(db: &Db, slug: &str) -> Result<Option<Post>> {
+    query_as("select * from posts where slug = $1 and score > 2").bind(slug).fetch_optional(db).await
+}
+#[cached(skip(db))]
+pub async fn liked_or_error(db: &Db, slug: &str) -> Result<Post> {
+    query_as("select * from posts where slug = $1 and score > 2").bind(slug).fetch_one(db).await
+}
+#[cached(skip(db))]
+pub async fn caller_of_liked(db: &Db, slug: &str) -> Option<Post> {
+    liked_or_error(db, slug).await.ok()
+}
+#[cached(skip(db))]
+pub async fn joined_on_a_filter(db: &Db, topic: i64) -> Result<Vec<(i64, i64, Option<i64>)>> {
+    query_as("select p.id, p.author_id, b.user_id from posts p left join bans b on b.user_id = p.author_id and b.reason = 'new'
+        where p.topic_id = $1 order by p.id").bind(topic).fetch_all(db).await
+}
+#[cached(skip(db))]
+pub async fn joined_child(db: &Db, topic: i64) -> Result<Vec<(i64, i64)>> {
+    query_as("select p.id, p.author_id from posts p join bans b on b.user_id = p.author_id
+        where p.topic_id = $1 and b.reason = 'new' order by p.id").bind(topic).fetch_all(db).await
+}
+#[cached(skip(db))]
+pub async fn first_child(db: &Db, topic: i64) -> Result<Option<(i64, i64, String)>> {
+    query_as("select t.id, p.id, p.title from topics t join posts p on p.topic_id = t.id where t.id = $1 order by p.score").bind(topic).fetch_optional(db).await
+}
+#[cached(skip(db))]
+pub async fn page_by_parent(db: &Db, topic: i64) -> Result<Vec<(i64, i64)>> {
+    query_as("select p.id, u.id from posts p join users u on u.id = p.author_id where p.topic_id = $1 order by u.name, p.id limit 1").bind(topic).fetch_all(db).await
+}
+#[cached(skip(db))]
+pub async fn nicks(db: &Db, least: i64) -> Result<Vec<(String, i64)>> {
+    query_as("select name, uses from nicks where uses >= $1 order by 1").bind(least).fetch_all(db).await
+}
+#[cached(skip(db))]
+pub async fn labels(db: &Db, least: i64) -> Result<Vec<(String, i64)>> {
+    query_as("select name, uses from labels where length(name) >= $1 order by 1").bind(least).fetch_all(db).await
+}
+#[cached(skip(db))]
+pub async fn cards_of_size(db: &Db, size: i64) -> Result<Vec<Card>> {
+    query_as("select * from cards where size = $1 order by id").bind(size).fetch_all(db).await
+}
+#[cached(skip(db))]
+pub async fn shortest_card(db: &Db, room: i64) -> Result<Vec<Card>> {
+    query_as("select * from cards where room = $1 order by size limit 1").bind(room).fetch_all(db).await
+}
+#[cached(skip(db))]
+pub async fn card_by_text(db: &Db, text: &str) -> Result<Option<Card>> {
+    query_as("select * from cards where text = $1 order by id").bind(text).fetch_optional(db).await
+}
+#[cached(skip(db))]
+pub async fn count_of_size(db: &Db, size: i64) -> Result<(i64,)> {
+    query_as("select count(*) from cards where size = $1").bind(size).fetch_one(db).await
+}
 /// One row has a negative score, so this fails for its topic.
 #[cached(skip(db))]
 pub async fn stars(db: &Db, topic: i64) -> Result<Vec<Stars>> {
@@ -281,6 +343,35 @@ pub async fn error_as_none(db: &Db, slug: &str) -> Option<Stars> {
 pub async fn mapped_to_another_id(db: &Db, topic: i64) -> Result<Vec<Post>> {
     Ok(select_posts(db, topic).await?.into_iter().map(|post| Post { id: post.id + 100, ..post }).collect())
 }
+#[cached(skip(db))]
+pub async fn in_swapped_view(db: &Db, topic: i64) -> Result<Vec<Post>> {
+    query_as("select * from swapped where topic_id = $1 order by author_id").bind(topic).fetch_all(db).await
+}
+#[cached(skip(db))]
+pub async fn decoded_by_hand(db: &Db, topic: i64) -> Result<Vec<ByHand>> {
+    query_as("select id, author_id, title from posts where topic_id = $1 order by id").bind(topic).fetch_all(db).await
+}
+#[cached(skip(db))]
+pub async fn mapped_by_the_driver(db: &Db, topic: i64) -> Result<Vec<Post>> {
+    let select = query("select id, topic_id, author_id, title from posts where topic_id = $1 order by id").bind(topic);
+    select.map(|row: SqliteRow| Post { id: row.get(2), topic_id: row.get(1), author_id: row.get(0), title: row.get(3) }).fetch_all(db).await
+}
+#[cached(skip(db))]
+pub async fn helper_twice(db: &Db, topic: i64) -> Result<Vec<Post>> {
+    let own = select_posts(db, topic).await?;
+    select_posts(db, if own.iter().any(|post| post.title == "new") { 23 } else { 22 }).await
+}
+#[cached(skip(db))]
+pub async fn mapped_with_another_list(db: &Db, topic: i64) -> Result<Vec<User>> {
+    let others = select_posts(db, 22).await?;
+    let rows = select_posts(db, topic).await?;
+    Ok(rows.into_iter().map(|post| User { id: post.id, name: format!("{others:?}") }).collect())
+}
+#[cached(skip(db))]
+pub async fn siblings(db: &Db, id: i64) -> Result<Vec<Post>> {
+    let topic: i64 = query_scalar("select topic_id from posts where id = $1").bind(id).fetch_one(db).await?;
+    query_as("select * from posts where topic_id = $1 and score > 3 order by id").bind(topic).fetch_all(db).await
+}
 
 // Writes by a key.
 
@@ -375,6 +466,9 @@ pub async fn delete_topic(db: &Db, id: i64) -> Result<()> {
 pub async fn ban(db: &Db, user: i64) -> Result<()> {
     query("insert into bans (user_id, reason) values ($1, 'new')").bind(user).execute(db).await.map(drop)
 }
+pub async fn reword_ban(db: &Db, user: i64) -> Result<()> {
+    query("update bans set reason = 'new' where user_id = $1").bind(user).execute(db).await.map(drop)
+}
 pub async fn unban(db: &Db, user: i64) -> Result<()> {
     query("delete from bans where user_id = $1").bind(user).execute(db).await.map(drop)
 }
@@ -467,4 +561,30 @@ pub async fn upsert_returning(db: &Db, topic: i64, slug: &str) -> Result<Post> {
 pub async fn sync_user(db: &Db, email: &str) -> Result<User> {
     let upsert = query_as("insert into users (name, email, active) values ('new', $1, 1) on conflict (email) do update set name = 'new' returning id, name");
     upsert.bind(email).fetch_one(db).await
+}
+pub async fn rewrite_card(db: &Db, id: i64, text: &str) -> Result<Card> {
+    query_as("update cards set text = $2 where id = $1 returning *").bind(id).bind(text).fetch_one(db).await
+}
+pub async fn delete_card(db: &Db, id: i64) -> Result<Card> {
+    query_as("delete from cards where id = $1 returning *").bind(id).fetch_one(db).await
+}
+pub async fn move_cards(db: &Db, text: &str) -> Result<Card> {
+    query_as("update cards set room = 24 where text = $1 returning *").bind(text).fetch_one(db).await
+}
+pub async fn retitle_twice(db: &Db, slug: &str) -> Result<Post> {
+    let mut tx = db.begin().await?;
+    retitle_in(&mut tx, "e").await?;
+    let post = retitle_in(&mut tx, slug).await?;
+    tx.commit().await?;
+    Ok(post)
+}
+async fn retitle_in(tx: &mut sqlx::Transaction<'_, Sqlite>, slug: &str) -> Result<Post> {
+    query_as("update posts set title = 'new' where slug = $1 returning *").bind(slug).fetch_one(&mut **tx).await
+}
+pub async fn move_and_retitle(db: &Db, slug: &str) -> Result<Post> {
+    let mut tx = db.begin().await?;
+    query("update posts set topic_id = 23 where slug = $1").bind(slug).execute(&mut *tx).await?;
+    let post = query_as("update posts set title = 'new' where slug = $1 returning *").bind(slug).fetch_one(&mut *tx).await?;
+    tx.commit().await?;
+    Ok(post)
 }
