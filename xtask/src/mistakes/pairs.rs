@@ -142,7 +142,7 @@ name = "{host}"
 path = "src/main.rs"
 
 [dependencies]
-hydracache.workspace = true
+hydracache = {{ workspace = true, features = ["uuid"] }}
 {driver} = {{ workspace = true, features = ["{feature}"] }}
 uuid.workspace = true
 "#

@@ -3,6 +3,7 @@
 //! Together, a write may get a coarse tag for one read, which hides that its id is wrong for another. So the
 //! fix mode runs once for each read, and the tags of each run get their own prefix. One build then has all.
 
+use std::collections::HashMap;
 use std::path::Path;
 
 use anyhow::{Context as _, ensure};
@@ -40,16 +41,20 @@ fn reads(source: &str) -> Vec<&str> {
 fn merge(source: &str, runs: &[(&str, String)]) -> anyhow::Result<String> {
     let original: Vec<_> = source.split(FUNCTION).collect();
     let mut merged: Vec<_> = original.iter().map(|&piece| piece.to_owned()).collect();
+    let mut prefixes = HashMap::new();
     for (read, written) in runs {
         let written: Vec<_> = written.split(FUNCTION).collect();
         ensure!(written.len() == original.len(), "the fix mode has changed the functions");
+        // Runs that agree on all writes can share their tags, which shortens the build.
+        let writes: Vec<_> = written.iter().enumerate().filter(|(_, piece)| piece.contains(WRITE)).collect();
+        let prefix = *prefixes.entry(format!("{writes:?}")).or_insert(read);
         for ((merged, original), written) in merged.iter_mut().zip(&original).zip(written) {
-            if written == *original {
+            if written == *original || (prefix != read && written.contains(WRITE)) {
                 continue;
             }
             let start = written.find(WRITE).or(written.find(READ)).context("no attribute has changed")?;
             let end = written.rfind('\n').context("an attribute needs its own line")?;
-            let attributes = with_prefix(&written[start..=end], read);
+            let attributes = with_prefix(&written[start..=end], prefix);
             let line = merged.rfind('\n').context("a function needs its own line")? + 1;
             let replaced = merged.find(READ).unwrap_or(line);
             merged.replace_range(replaced..line, &attributes);
@@ -80,9 +85,12 @@ mod tests {
         let write = |tag: &str| format!("{WRITE}\"{tag}\")]\n");
         let source = program("", "", "");
         assert_eq!(reads(&source), ["one", "two"]);
-        let runs =
-            [("one", program(", \"t\"", "", &write("t"))), ("two", program("", ", \"t\"", &write("t")))];
-        let expected = program(", \"one.t\"", ", \"two.t\"", &(write("one.t") + &write("two.t")));
+        let one = ("one", program(", \"t\"", "", &write("t")));
+        let runs = [one.clone(), ("two", program("", ", \"u\"", &write("u")))];
+        let expected = program(", \"one.t\"", ", \"two.u\"", &(write("one.t") + &write("two.u")));
         assert_eq!(merge(&source, &runs).unwrap(), expected);
+
+        let alike = [one, ("two", program("", ", \"t\"", &write("t")))];
+        assert_eq!(merge(&source, &alike).unwrap(), program(", \"one.t\"", ", \"one.t\"", &write("one.t")));
     }
 }
