@@ -60,6 +60,7 @@ pub fn writes(&Database(db): &Database) -> Vec<Call> {
         for id in [1, 3, 5, 6] => retitle(db, id, "new"), delete(db, id);
         for id in [1, 5] =>
             retitle_by_narrow_cast(db, id + 256), retitle_by_field(db, PostId(id)), retitle_is_in(db, vec![id, 2]),
+            retitle_through_helper(db, id),
             retitle_another(db, id), retitle_parent(db, id), delete_any(db, id), move_returning(db, id), move_and_return_old(db, id),
             retitle_and_fail(db, post::ActiveModel { id: Set(id), title: Set("new".to_owned()), ..Default::default() });
         for (id, topic) in [(1, 22), (5, 23)] =>

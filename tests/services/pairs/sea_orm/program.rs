@@ -252,8 +252,13 @@ pub async fn filtered_in_rust(db: &Db, author: i64) -> Result<Vec<post::Model>, 
 
 async fn load(db: &impl ConnectionTrait, id: i64) -> Result<post::Model, DbErr> { post::Entity::find_by_id(id).one(db).await?.ok_or(DbErr::RecordNotUpdated) }
 pub async fn retitle(db: &Db, id: i64, title: &str) -> Result<(), DbErr> {
-    let mut post = load(db, id).await?.into_active_model();
+    let mut post = post::Entity::find_by_id(id).one(db).await?.ok_or(DbErr::RecordNotUpdated)?.into_active_model();
     post.title = Set(title.to_owned());
+    post.update(db).await.map(drop)
+}
+pub async fn retitle_through_helper(db: &Db, id: i64) -> Result<(), DbErr> {
+    let mut post = load(db, id).await?.into_active_model();
+    post.title = Set("new".to_owned());
     post.update(db).await.map(drop)
 }
 pub async fn retitle_by_narrow_cast(db: &Db, id: i64) -> Result<(), DbErr> {
@@ -266,13 +271,13 @@ pub async fn retitle_is_in(db: &Db, ids: Vec<i64>) -> Result<(), DbErr> {
     post::Entity::update_many().col_expr(post::Column::Title, Expr::value("new")).filter(post::Column::Id.is_in(ids)).exec(db).await.map(drop)
 }
 pub async fn retitle_another(db: &Db, id: i64) -> Result<(), DbErr> {
-    let mut post = load(db, id).await?.into_active_model();
+    let mut post = post::Entity::find_by_id(id).one(db).await?.ok_or(DbErr::RecordNotUpdated)?.into_active_model();
     post.id = Set(2);
     post.title = Set("new".to_owned());
     post.update(db).await.map(drop)
 }
 pub async fn retitle_parent(db: &Db, id: i64) -> Result<(), DbErr> {
-    let post = load(db, id).await?;
+    let post = post::Entity::find_by_id(id).one(db).await?.ok_or(DbErr::RecordNotUpdated)?;
     let mut post = load(db, post.parent_id.unwrap_or(2)).await?.into_active_model();
     post.title = Set("new".to_owned());
     post.update(db).await.map(drop)
@@ -281,24 +286,24 @@ pub async fn rescore(db: &Db, id: i64, score: i64) -> Result<(), DbErr> {
     post::ActiveModel { id: Set(id), score: Set(score), ..Default::default() }.update(db).await.map(drop)
 }
 pub async fn move_post(db: &Db, id: i64, topic: i64) -> Result<(), DbErr> {
-    let mut post: post::ActiveModel = load(db, id).await?.into();
+    let mut post: post::ActiveModel = post::Entity::find_by_id(id).one(db).await?.ok_or(DbErr::RecordNotUpdated)?.into();
     post.topic_id = Set(topic);
     post.save(db).await.map(drop)
 }
 pub async fn move_in_a_helper(db: &Db, id: i64, topic: i64) -> Result<(), DbErr> {
-    let mut post = load(db, id).await?.into_active_model();
+    let mut post = post::Entity::find_by_id(id).one(db).await?.ok_or(DbErr::RecordNotUpdated)?.into_active_model();
     post.title = Set("new".to_owned());
     set_topic(&mut post, topic);
     post.update(db).await.map(drop)
 }
 fn set_topic(post: &mut post::ActiveModel, topic: i64) { post.topic_id = Set(topic); }
 pub async fn move_by_column(db: &Db, id: i64, topic: i64) -> Result<(), DbErr> {
-    let mut post = load(db, id).await?.into_active_model();
+    let mut post = post::Entity::find_by_id(id).one(db).await?.ok_or(DbErr::RecordNotUpdated)?.into_active_model();
     post.set(post::Column::TopicId, topic.into());
     post.update(db).await.map(drop)
 }
 pub async fn move_in_a_branch(db: &Db, id: i64, topic: i64) -> Result<(), DbErr> {
-    let mut post = load(db, id).await?.into_active_model();
+    let mut post = post::Entity::find_by_id(id).one(db).await?.ok_or(DbErr::RecordNotUpdated)?.into_active_model();
     post.topic_id = Set(topic);
     if id == 1 {
         post.topic_id = Set(23);
@@ -412,7 +417,7 @@ pub async fn move_returning(db: &Db, id: i64) -> Result<post::Model, DbErr> {
     post::ActiveModel { id: Set(id), topic_id: Set(23), ..Default::default() }.update(db).await
 }
 pub async fn move_and_return_old(db: &Db, id: i64) -> Result<post::Model, DbErr> {
-    let old = load(db, id).await?;
+    let old = post::Entity::find_by_id(id).one(db).await?.ok_or(DbErr::RecordNotUpdated)?;
     let mut post = old.clone().into_active_model();
     post.topic_id = Set(23);
     post.update(db).await?;
