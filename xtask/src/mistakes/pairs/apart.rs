@@ -55,12 +55,26 @@ fn merge(source: &str, runs: &[(&str, String)]) -> anyhow::Result<String> {
             let start = written.find(WRITE).or(written.find(READ)).context("no attribute has changed")?;
             let end = written.rfind('\n').context("an attribute needs its own line")?;
             let attributes = with_prefix(&written[start..=end], prefix);
+            if extend_list(merged, &attributes) {
+                continue;
+            }
             let line = merged.rfind('\n').context("a function needs its own line")? + 1;
             let replaced = merged.find(READ).unwrap_or(line);
             merged.replace_range(replaced..line, &attributes);
         }
     }
     Ok(merged.join(FUNCTION))
+}
+
+/// Adds a write's tags to its last attribute, if neither has a loop. Many attributes would compile slowly.
+fn extend_list(piece: &mut String, attribute: &str) -> bool {
+    let is_list = |attribute: &str| attribute.starts_with(WRITE) && !attribute.contains("for ");
+    let last = piece.rfind(WRITE).filter(|&last| is_list(attribute) && is_list(&piece[last..]));
+    let Some(first_tag) = last.and_then(|last| Some(last + piece[last..].find('"')?)) else { return false };
+    for tag in attribute.split('"').skip(1).step_by(2) {
+        piece.insert_str(first_tag, &format!("\"{tag}\", "));
+    }
+    true
 }
 
 /// Each string in the attributes is a tag.
@@ -87,7 +101,7 @@ mod tests {
         assert_eq!(reads(&source), ["one", "two"]);
         let one = ("one", program(", \"t\"", "", &write("t")));
         let runs = [one.clone(), ("two", program("", ", \"u\"", &write("u")))];
-        let expected = program(", \"one.t\"", ", \"two.u\"", &(write("one.t") + &write("two.u")));
+        let expected = program(", \"one.t\"", ", \"two.u\"", &write("two.u\", \"one.t"));
         assert_eq!(merge(&source, &runs).unwrap(), expected);
 
         let alike = [one, ("two", program("", ", \"t\"", &write("t")))];
