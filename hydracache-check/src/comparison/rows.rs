@@ -80,12 +80,11 @@ impl Claim<'_, '_> {
     /// bring in another row.
     pub(super) fn misses_new_rows(&self, may_add_row: bool) -> bool {
         let read = &self.program.reads[&self.owner()];
-        let function = &self.program.source.functions[self.owner()];
         let name = self.tag.before.trim_end_matches(':');
         let of_read = self.tags_of_read();
         let has_other_way = read.links.contains_rows_of(name)
             || read.tags().contains(&Some(&format!("{}*", self.tag.before)))
-            || of_read.iter().any(|tag| !tag.is_from_value_of(function));
+            || of_read.iter().any(|tag| !tag.is_from_value_of(self.program.source, self.owner()));
         let reaches_further = match &self.used.rows {
             Some(rows) => reach_of(self.change, rows) != Reach::Nothing,
             None => may_add_row,

@@ -3,7 +3,8 @@
 use syn::visit::Visit;
 
 use crate::queries::bindings::{RESULT, Value};
-use crate::source::{Function, name_of};
+use crate::source::options::{accepts_tags, is_loop, options};
+use crate::source::{Function, FunctionId, Source, name_of, strings_in};
 
 /// `user:{id}:orders` has `user:`, `id` and `:orders`.
 #[derive(Clone, Copy)]
@@ -37,14 +38,26 @@ impl<'a> Template<'a> {
         path.split('.').map(|name| name.trim().trim_start_matches("r#"))
     }
 
-    pub(super) fn refers_to(self, value: &Value) -> bool {
-        let cast = self.placeholder.split_once(" as ").map(|(_, target)| target.trim());
-        self.path().eq(&value.path) && cast == value.cast()
+    pub(super) fn cast(self) -> Option<&'a str> {
+        self.placeholder.split_once(" as ").map(|(_, target)| target.trim())
     }
 
-    /// Whether a read with this tag takes the id from its value.
-    pub(super) fn is_from_value_of(self, read: &Function) -> bool {
-        self.path().next() == Some(RESULT) && !Self { placeholder: RESULT, ..self }.is_argument_of(read)
+    pub(super) fn refers_to(self, value: &Value) -> bool {
+        self.path().eq(&value.path) && self.cast() == value.cast()
+    }
+
+    /// Whether a read with this tag takes the id from `result`. The parameter of a closure may have that name
+    /// too, but a closure's `None` depends on every tag.
+    pub(super) fn is_from_value_of(self, source: &Source, read: FunctionId) -> bool {
+        let function = &source.functions[read];
+        let Some(attribute) = source.attribute(function, "cached") else { return false };
+        let is_in_loop = options(attribute).iter().filter(|option| is_loop(option)).any(|option| {
+            let strings = strings_in(option.iter().cloned().collect());
+            option.iter().any(|token| token.to_string() == RESULT)
+                && strings.iter().any(|tag| tag.value() == self.with(self.placeholder))
+        });
+        let has_namesake = Self { placeholder: RESULT, ..self }.is_argument_of(function);
+        (self.path().next() == Some(RESULT) || is_in_loop) && accepts_tags(attribute) && !has_namesake
     }
 
     pub(super) fn is_result(self) -> bool {

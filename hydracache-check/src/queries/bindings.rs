@@ -121,7 +121,11 @@ impl Binding {
     pub(super) fn may_be_replaced(&self, schema: &Schema, table: &str, column: &str) -> bool {
         let Some(table) = schema.tables.get(table) else { return true };
         let is_optional = self.values.iter().any(|value| matches!(value.of_type, Type::Optional(_)));
-        table.types.of(column) == ColumnType::AutoIncrement || (is_optional && table.key == [column])
+        let declared = table.types.of(column);
+        // The check reads no types from an ORM's migrations.
+        let may_be_automatic =
+            self.is_lenient && declared == ColumnType::Other && !schema.manifests.compare_bytes();
+        declared == ColumnType::AutoIncrement || (table.key == [column] && (is_optional || may_be_automatic))
     }
 
     fn has_text(&self) -> bool {

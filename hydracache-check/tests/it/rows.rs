@@ -1,7 +1,7 @@
 //! The tags of a read's rows: what the fix mode writes, proves, prunes and explains.
 
 use crate::editing::Checkout;
-use crate::project::{assert_cases, assert_contains, failures, program};
+use crate::project::{assert_cases, assert_contains, failures, pairs, program};
 
 const LIBRARY: &str = include_str!("programs/library.rs");
 const FIXED: &str = include_str!("programs/library_fixed.rs");
@@ -86,9 +86,17 @@ fn prune_removes_a_loop_that_nothing_needs() {
 }
 
 #[test]
-fn a_helper_with_an_exact_tag_does_not_cover_a_statement_without_an_id() {
-    let caller =
-        r#"fn donate() { query("insert into novels (rack) values (?)").bind(1).execute(); acquire(7); }"#;
-    let report = Checkout::of("library_fixed", &format!("{FIXED}{caller}"), &[]).check().unwrap_err();
-    assert_contains(&report, "`newest`");
+fn a_helper_covers_only_the_row_whose_id_it_gets() {
+    let cases = [("retitle(id)", ""), ("retitle(other)", "copy"), ("retitle(id + 1)", "copy")];
+    assert_cases(&cases, |call| {
+        let update = r#"query("update novels set title = 'b' where id = ?").bind(id).execute()"#;
+        let text = format!("{FIXED}fn copy(id: i64, other: i64) {{ {update}; {call}; }}");
+        let report = Checkout::of("library_fixed", &text, &[]).check().err().unwrap_or_default();
+        if report.contains("`copy`") { "copy" } else { "" }.to_owned()
+    });
+}
+
+#[test]
+fn a_tag_by_hand_from_the_result_does_not_cover_a_new_row() {
+    assert_eq!(pairs(program("crates")), "unload>on_dock");
 }

@@ -95,9 +95,9 @@ impl Choice<'_> {
         let mut tags = Vec::new();
         for used in &self.gap.concern.uses {
             let selections = Selection::all_of(self.program, self.gap.concern.read, used);
-            let function = &self.program.source.functions[self.id];
             let templates = self.tags.iter().filter_map(|tag| Template::of(tag));
-            let mut templates = templates.filter(|template| !template.is_from_value_of(function));
+            let mut templates =
+                templates.filter(|template| !template.is_from_value_of(self.program.source, self.id));
             let (template, column, selection) = templates.find_map(|template| {
                 match selections.iter().find(|selection| template.refers_to(&selection.argument)) {
                     Some(selection) => Some((template, selection.column, Some(selection))),

@@ -9,6 +9,7 @@ mod boats;
 mod club;
 mod computed;
 mod count;
+mod crates;
 mod decorated;
 mod early;
 mod forum;

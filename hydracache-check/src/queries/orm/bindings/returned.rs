@@ -36,7 +36,9 @@ impl<'a> Prover<'a> {
     ) -> Option<()> {
         let is_plain = |link: &Link| match Clause::of(link.name) {
             // A column that is chosen at run time may decide which rows the result has.
-            Some(Clause::Plain) if link.name == "filter" || link.name.contains("order") => {
+            Some(Clause::Plain | Clause::Page)
+                if matches!(link.name, "filter" | "cursor_by") || link.name.contains("order") =>
+            {
                 link.seen.arguments.first().is_none_or(Value::has_known_columns)
             }
             Some(Clause::Plain | Clause::Page) => true,

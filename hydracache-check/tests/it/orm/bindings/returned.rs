@@ -89,6 +89,7 @@ fn a_plain_query_of_sea_orm_returns_its_rows() {
             "Result<Vec<post::Model>> { OF_TOPIC.filter(Condition::all().add(name.parse()?.eq(1))).all(db).await }",
             "",
         ),
+        ("Result<Vec<post::Model>> { OF_TOPIC.cursor_by(sort.parse()?).first(9).all(db).await }", ""),
         ("Result<Vec<post::Model>> { OF_TOPIC.group_by(Column::Editor).all(db).await }", ""),
     ];
     assert_cases(&cases, with_sea_orm);
