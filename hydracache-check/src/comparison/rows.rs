@@ -3,8 +3,8 @@
 
 use std::collections::BTreeSet;
 
-use super::ids::{Claim, Column, Selection, is_plain_name};
-use super::written::Link;
+use super::ids::{Column, Selection, is_plain_name};
+use super::link::Link;
 use crate::program::{Program, column_tag};
 use crate::queries::bindings::Value;
 use crate::queries::effects::{Change, Kind, ReturnedRows, Use, overlap};
@@ -64,6 +64,11 @@ pub(super) fn key_of<'a>(program: &Program<'a>, read: FunctionId, used: &Use) ->
     Some((name, program.row_key_in(read, binding)?))
 }
 
+/// Whether the change may bring a row into the result that was not in it.
+pub(super) fn may_bring_in_row(change: &Change, rows: &ReturnedRows) -> bool {
+    reach_of(change, rows) != Reach::Nothing
+}
+
 fn reach_of(change: &Change, rows: &ReturnedRows) -> Reach {
     match &change.kind {
         Kind::Update(set) if !overlap(set, &rows.deciding) => Reach::Nothing,
@@ -72,23 +77,5 @@ fn reach_of(change: &Change, rows: &ReturnedRows) -> Reach {
         Kind::Update(_) => Reach::ChangedRow,
         Kind::Delete => Reach::Nothing,
         Kind::Insert => Reach::AnyRow,
-    }
-}
-
-impl Claim<'_, '_> {
-    /// For a tag by hand: whether the read has it only from the rows in its value, although the change may
-    /// bring in another row.
-    pub(super) fn misses_new_rows(&self, may_add_row: bool) -> bool {
-        let read = &self.program.reads[&self.owner()];
-        let name = self.tag.before.trim_end_matches(':');
-        let of_read = self.tags_of_read();
-        let has_other_way = read.links.contains_rows_of(name)
-            || read.tags().contains(&Some(&format!("{}*", self.tag.before)))
-            || of_read.iter().any(|tag| !tag.is_from_value_of(self.program.source, self.owner()));
-        let reaches_further = match &self.used.rows {
-            Some(rows) => reach_of(self.change, rows) != Reach::Nothing,
-            None => may_add_row,
-        };
-        !of_read.is_empty() && !has_other_way && reaches_further
     }
 }

@@ -1,34 +1,11 @@
 //! Chooses the tags that the fix mode writes, for a read that has no tags by hand.
 
-use std::collections::BTreeSet;
-
 use super::ids::Selection;
+use super::link::Link;
 use super::{Gap, rows};
 use crate::program::{Program, Read, rows_tag};
 use crate::queries::bindings::Value;
 use crate::queries::effects::Use;
-
-/// The tags that make a write invalidate one use of a table.
-pub(super) struct Link {
-    pub(super) of_write: Vec<String>,
-    pub(super) of_read: Vec<String>,
-}
-
-impl Link {
-    pub(super) fn coarse(tag: &str) -> Self {
-        Self { of_write: vec![tag.to_owned()], of_read: vec![tag.to_owned()] }
-    }
-
-    /// A write that ends without its result invalidates `posts.id:?`, so the read gets that too.
-    pub(super) fn exact(name: &str, of_read: &Value, of_write: &BTreeSet<Value>) -> Self {
-        let tag = |id: &Value| format!("{name}:{{{}}}", id.placeholder());
-        let for_lost_id = of_write.iter().any(Value::is_result).then(|| format!("{name}:?"));
-        Self {
-            of_write: of_write.iter().map(tag).collect(),
-            of_read: for_lost_id.into_iter().chain([tag(of_read)]).collect(),
-        }
-    }
-}
 
 /// How a gap is closed for one use.
 pub(super) struct Choice {

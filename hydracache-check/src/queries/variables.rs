@@ -10,8 +10,7 @@ use foldhash::HashMap;
 use syn::visit::{self, Visit};
 use syn::{BinOp, Expr, ExprMethodCall, Ident, Member, Pat, Stmt};
 
-use super::code::is_written_out;
-use crate::source::{Function, last_word, name_of, ungrouped};
+use crate::source::{Function, is_written_out, last_word, name_of, ungrouped};
 
 #[derive(Default)]
 pub(super) struct Variables<'a> {

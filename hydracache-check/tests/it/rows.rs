@@ -47,7 +47,7 @@ fn each_run_proves_the_tags_of_rows_again() {
         ("set title = 'a' => set title = 'b'", ""),
         // The order of a page, and a filter.
         ("set title = 'a' => set year = 1", "retitle"),
-        ("where rack = ?\") => where rack = ? and name <> ''\")", "rename"),
+        ("n.writer where rack = ? => n.writer where name <> '' and rack = ?", "rename"),
         // The key is no longer where the tag takes it from.
         ("select n.id, n.writer, => select n.id, n.year,", "rename"),
         (

@@ -20,7 +20,7 @@ create table notes (id integer primary key, code text not null unique, body text
 
 create table tokens (id text primary key not null, uses integer not null);
 create table nicks (name text primary key not null collate nocase, uses integer not null);
-create table labels (name text primary key not null, uses integer not null);
+create table labels (name text not null, uses integer not null);
 create unique index labels_in_any_case on labels (name collate nocase);
 create table slots (id integer primary key, room integer not null, code text not null unique on conflict replace);
 

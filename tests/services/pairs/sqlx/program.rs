@@ -486,7 +486,7 @@ pub async fn use_nick(db: &Db, name: &str) -> Result<()> {
     query("update nicks set uses = 9 where name = $1").bind(name).execute(db).await.map(drop)
 }
 pub async fn put_label(db: &Db, name: &str) -> Result<()> {
-    let upsert = query("insert into labels (name, uses) values ($1, 9) on conflict (name collate nocase) do update set uses = 9");
+    let upsert = query("insert into labels (name, uses) values ($1, 9) on conflict (name) do update set uses = 9");
     upsert.bind(name).execute(db).await.map(drop)
 }
 pub async fn put_label_without_target(db: &Db, name: &str) -> Result<()> {

@@ -29,7 +29,6 @@ mod values;
 pub(super) use self::drivers::{is_future_of_sqlx, sqlx_name, start_of};
 pub(super) use self::outcome::outcome_of;
 pub(super) use self::runs::Runs;
-pub(in crate::queries) use self::values::is_written_out;
 pub(super) use self::values::without_iterators;
 
 use syn::Expr;

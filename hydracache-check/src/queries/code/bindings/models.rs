@@ -6,12 +6,11 @@ use syn::{Expr, PatIdent, ReceiverKind, Stmt};
 
 use super::last_writes::is_last;
 use super::returned::success_type;
-use super::values::is_written_out;
 use super::without_errors;
 use crate::queries::bindings::{RESULT, Type, Value};
 use crate::queries::code::scope::Scope;
 use crate::queries::variables::{Variables, only_reads};
-use crate::source::wrapped_in;
+use crate::source::{is_written_out, wrapped_in};
 
 impl Scope<'_> {
     /// What a `mut` variable holds, if it is a struct of which the function changes only some fields.

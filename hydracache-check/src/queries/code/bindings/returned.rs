@@ -8,13 +8,12 @@ use syn::{Expr, ExprMethodCall, Ident, Item, Member, Pat, ReturnType, Stmt};
 use super::drivers::{parameters_of, sqlx_name, start_of};
 use super::last_writes::{declares, executor_of, is_last};
 use super::types::{derives, first_argument};
-use super::values::is_written_out;
 use super::without_errors;
 use crate::queries::bindings::{Type, Value};
 use crate::queries::code::scope::Scope;
 use crate::queries::outcome::Outcome;
 use crate::queries::sql::{Fetched, Returned};
-use crate::source::{last_word, name_of, wrapped_in};
+use crate::source::{is_written_out, last_word, name_of, wrapped_in};
 
 /// Where in a query the result comes from.
 pub(super) enum Source {

@@ -12,13 +12,12 @@ use syn::{Expr, Pat};
 
 use super::drivers::{parameters_of, start_of};
 use super::returned::{self, Source};
-use super::values::is_written_out;
 use crate::queries::bindings::{Arguments, Binding};
 use crate::queries::code::calls::Usage;
 use crate::queries::code::scope::{Scope, Variable};
 use crate::queries::outcome::Outcome;
 use crate::queries::sql::{Bound, Fetched, Returned, Text};
-use crate::source::FunctionId;
+use crate::source::{FunctionId, is_written_out};
 
 pub(in crate::queries::code) struct Runs<'a> {
     function: FunctionId,

@@ -1,12 +1,12 @@
 //! Which argument an expression or a variable holds.
 
-use syn::{Expr, FnArg, Ident, Member, Pat, Receiver, ReceiverKind, UnOp};
+use syn::{Expr, FnArg, Member, Pat, Receiver, ReceiverKind, UnOp};
 
 use super::conversions;
 use super::types::EXTRACTORS;
 use crate::queries::bindings::{ELEMENT, RESULT, Type, Value};
 use crate::queries::code::scope::Scope;
-use crate::source::{last_word, name_of, ungrouped, wrapped_in};
+use crate::source::{is_written_out, last_word, name_of, ungrouped, wrapped_in};
 
 /// The variables in a pattern that hold an argument.
 pub(in crate::queries::code) type Held = Vec<(String, Value)>;
@@ -167,14 +167,6 @@ impl Scope<'_> {
             },
         }
     }
-}
-
-/// Whether the name does not come from a macro's definition, whose tokens have the span of the call's `!`. A
-/// macro's own variable may have the name of an argument, without hiding it.
-pub(in crate::queries) fn is_written_out(name: &Ident) -> bool {
-    let span = name.span();
-    // The width is cheaper to get than the text.
-    span.end().column > span.start().column + 1 || span.source_text().as_deref() != Some("!")
 }
 
 /// `ids` for `ids.iter().copied()`.

@@ -23,46 +23,19 @@ mod structs;
 mod writes;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::ops::Range;
 use std::ptr;
 
-use foldhash::HashMap;
 use syn::Expr;
 use syn::spanned::Spanned;
 
 use super::catalog::{Catalog, Scope};
 use super::flow::Flow;
-use super::value::{TableId, Value, WriteId};
+use super::trace::{Seen, Trace};
 use crate::queries::bindings::{self, Binding};
 use crate::queries::effects::{ALL, Effects, Kind, Refused};
 use crate::queries::variables::Variables;
 use crate::schema::Schema;
 use crate::source::FunctionId;
-
-/// What `flow` has found at each call that is not of the program's own function, by the call's address.
-#[derive(Default)]
-pub(super) struct Trace(HashMap<*const (), Seen>);
-
-pub(super) struct Seen {
-    pub(super) name: String,
-    /// The receiver of a method, or the type before the name of a function.
-    pub(super) receiver: Value,
-    /// The receiver's table.
-    pub(super) table: Option<TableId>,
-    pub(super) arguments: Vec<Value>,
-    /// The writes that the call begins.
-    pub(super) writes: Range<WriteId>,
-}
-
-impl Trace {
-    pub(super) fn add<T>(&mut self, call: &T, seen: Seen) {
-        self.0.insert(ptr::from_ref(call).cast(), seen);
-    }
-
-    fn get<T>(&self, call: &T) -> Option<&Seen> {
-        self.0.get(&ptr::from_ref(call).cast())
-    }
-}
 
 /// What a column is compared with, or is set to.
 #[derive(Clone)]

@@ -9,14 +9,13 @@ use super::chains::Link;
 use super::conditions::{Terms, columns_of};
 use super::reads::Clause;
 use crate::queries::bindings::{self, Binding, Bindings, Type};
-use crate::queries::code::is_written_out;
 use crate::queries::effects::{ALL, Names, ReturnedRows};
 use crate::queries::orm::catalog::{Library, attributes};
 use crate::queries::orm::findings::Findings;
 use crate::queries::orm::value::{QueryId, TableId, Value};
 use crate::queries::orm::{diesel, sea};
 use crate::queries::outcome::Outcome;
-use crate::source::name_of;
+use crate::source::{is_written_out, name_of};
 
 impl<'a> Prover<'a> {
     /// If the function returns the rows of this call.

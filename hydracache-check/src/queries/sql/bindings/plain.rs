@@ -1,5 +1,5 @@
-//! Recognizes a plain `SELECT`: each row of its result depends only on the rows that it is joined from, and no
-//! row appears because another one is deleted.
+//! Recognizes a plain `SELECT`: each row of its result depends only on the rows that it is joined from, and
+//! no row appears because another one is deleted.
 
 use std::ops::ControlFlow::{self, Break, Continue};
 
@@ -16,7 +16,8 @@ use crate::queries::sql::conditions::{self, Column, Restricts};
 use crate::queries::sql::{Reading, unqualified};
 use crate::schema::Schema;
 
-/// The functions that an output may have. Any other may be an aggregate, or may give no row, as `unnest` does.
+/// The functions that an output may have. Any other may be an aggregate, or may give no row, as `unnest`
+/// does.
 const SCALARS: [&str; 16] = [
     "abs", "coalesce", "concat", "date", "datetime", "ifnull", "left", "length", "lower", "nullif",
     "replace", "round", "strftime", "substr", "to_char", "upper",
