@@ -100,12 +100,7 @@ impl Claim<'_, '_> {
             let ids = selection.ids_in(self.program, self.function, self.change);
             // Right programs have relied on a helper's tag without a proof, but only for the first kinds of
             // id.
-            let writing = &self.program.graph.writing;
-            let only_invalidates =
-                self.calls_of_helper().is_some_and(|(helper, _)| !writing.contains(&helper));
-            if selection.is_lenient
-                || (selection.is_exact && selection.is_word(self.program) && !only_invalidates)
-            {
+            if selection.is_lenient {
                 return ids.is_some_and(|ids| ids.iter().all(|id| self.helper_gets(id)));
             }
             return ids

@@ -86,17 +86,6 @@ fn prune_removes_a_loop_that_nothing_needs() {
 }
 
 #[test]
-fn a_helper_covers_only_the_row_whose_id_it_gets() {
-    let cases = [("retitle(id)", ""), ("retitle(other)", "copy"), ("retitle(id + 1)", "copy")];
-    assert_cases(&cases, |call| {
-        let update = r#"query("update novels set title = 'b' where id = ?").bind(id).execute()"#;
-        let text = format!("{FIXED}fn copy(id: i64, other: i64) {{ {update}; {call}; }}");
-        let report = Checkout::of("library_fixed", &text, &[]).check().err().unwrap_or_default();
-        if report.contains("`copy`") { "copy" } else { "" }.to_owned()
-    });
-}
-
-#[test]
-fn a_tag_by_hand_from_the_result_does_not_cover_a_new_row() {
-    assert_eq!(pairs(program("crates")), "unload>on_dock");
+fn a_tag_from_the_result_covers_no_new_row_and_a_helper_only_the_row_that_it_gets() {
+    assert_eq!(pairs(program("crates")), "unload>on_dock weigh_other>in_bay weigh_next>in_bay");
 }

@@ -4,7 +4,8 @@ use hydracache::{cached, invalidates};
 
 use super::sqlx::{query, query_as};
 
-const SCHEMA: &str = "create table crates (id integer primary key, dock int, label text unique)";
+const SCHEMA: &str = "create table crates (id integer primary key, dock int, label text unique);
+    create table pallets (id integer primary key, bay int, weight int)";
 
 #[cached(for (id, _) in result { tags = ["crate:{id}"] })]
 fn on_dock(dock: i64) -> Result<Vec<(i64, String)>, ()> {
@@ -24,4 +25,27 @@ fn relabel(id: i64, label: &str) {
 #[invalidates(tags = ["crate:{id}"])]
 fn unload(id: i64, dock: i64) {
     query("insert into crates (id, dock) values (?, ?)").bind(id).bind(dock).execute();
+}
+
+#[cached(for pallet in result.iter() { tags = ["pallets.id:{pallet.0}"] })]
+fn in_bay(bay: i64) -> Result<Vec<(i64, i64)>, ()> {
+    query_as("select id, weight from pallets where bay = ?").bind(bay).fetch_all()
+}
+
+#[invalidates(tags = ["pallets.id:{pallet}"])]
+fn weighed(pallet: i64) {}
+
+fn weigh(id: i64) {
+    query("update pallets set weight = 1 where id = ?").bind(id).execute();
+    weighed(id);
+}
+
+fn weigh_other(id: i64, other: i64) {
+    query("update pallets set weight = 1 where id = ?").bind(id).execute();
+    weighed(other);
+}
+
+fn weigh_next(id: i64) {
+    query("update pallets set weight = 1 where id = ?").bind(id).execute();
+    weighed(id + 1);
 }
