@@ -74,8 +74,11 @@ async fn a_log_file_from_a_backup_only_needs_to_be_deleted() {
     drop(Node::start(b()).await);
     until_file_is_free(&a, &file).await;
     fs::copy(&file, &backup).unwrap();
-    // Each start adds entries to the log. The leader knows of them when it grants a lease.
-    Node::start(b()).await.until_it_answers().await;
+    // A lease may come before any new entry. An invalidation returns only after `b` has confirmed one.
+    let later = Node::start(b()).await;
+    later.until_it_answers().await;
+    a.cache.invalidate_tag("orders").await.unwrap();
+    drop(later);
     until_file_is_free(&a, &file).await;
     fs::copy(&backup, &file).unwrap();
 
