@@ -124,7 +124,12 @@ impl<'a> Trace<'a, '_> {
     }
 
     fn is_foreign(&self, method: &str) -> bool {
-        self.scope.index.source.functions.iter().all(|own| own.name != method)
+        self.scope
+            .index
+            .source
+            .functions
+            .iter()
+            .all(|own| own.name != method || own.arity_as_method().is_none())
     }
 
     /// The `transaction` of an ORM returns what its closure does.
