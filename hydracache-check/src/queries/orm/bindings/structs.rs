@@ -88,7 +88,7 @@ impl<'a> Prover<'a> {
         for (name, given) in fields {
             let field = field_named(item, &name)?;
             let Some(column) = diesel::column_of(known, field) else { continue };
-            // For `None`, an update keeps the old value, and an insert takes the default.
+            // Diesel skips a `None`: an update keeps the column, and an insert takes its default.
             let may_be_skipped = matches!(&given, Given::Argument(value) if matches!(value.of_type, Type::Optional(_)))
                 && (derive != "Insertable" || self.schema.may_have_default(&known.name, column));
             let is_plain =
