@@ -29,9 +29,31 @@ pub(crate) fn sort_by_key<T, K: Ord>(items: &mut [T], key: impl Fn(&T) -> K) {
 #[inline(never)]
 fn order(count: usize, compare: &dyn Fn(usize, usize) -> Ordering) -> Vec<usize> {
     let mut positions: Vec<_> = (0..count).collect();
-    // The positions break ties. That makes the smaller sort of `std` stable.
-    positions.sort_unstable_by(|one, other| compare(*one, *other).then(one.cmp(other)));
+    merge_sort(&mut positions, &mut Vec::new(), compare);
     positions
+}
+
+fn merge_sort(positions: &mut [usize], left: &mut Vec<usize>, compare: &dyn Fn(usize, usize) -> Ordering) {
+    let middle = positions.len() / 2;
+    if middle == 0 {
+        return;
+    }
+    merge_sort(&mut positions[..middle], left, compare);
+    merge_sort(&mut positions[middle..], left, compare);
+    if compare(positions[middle - 1], positions[middle]).is_le() {
+        return;
+    }
+    left.clear();
+    left.extend_from_slice(&positions[..middle]);
+    // The number of positions that the right half has given so far.
+    let mut taken = 0;
+    for (at, &next) in left.iter().enumerate() {
+        while middle + taken < positions.len() && compare(positions[middle + taken], next).is_lt() {
+            positions[at + taken] = positions[middle + taken];
+            taken += 1;
+        }
+        positions[at + taken] = next;
+    }
 }
 
 #[cfg(test)]
