@@ -5,7 +5,7 @@ use std::collections::{BTreeSet, HashMap};
 use std::rc::Rc;
 
 use super::{Program, reachable};
-use crate::queries::bindings::{Binding, Conversion, Id, Type, Value};
+use crate::queries::bindings::{Binding, Conversion, Id, Value};
 use crate::queries::effects::Effects;
 use crate::source::{FunctionId, Source};
 
@@ -134,7 +134,7 @@ impl Program<'_> {
                     continue;
                 }
                 for arguments in effects.calls.get(&callee)? {
-                    values.insert(passed_as(inner, arguments)?);
+                    values.insert(inner.passed_as(arguments)?);
                 }
             }
         }
@@ -142,26 +142,11 @@ impl Program<'_> {
     }
 }
 
-/// What the caller has for a value of its callee.
-fn passed_as(inner: &Value, arguments: &[Option<Value>]) -> Option<Value> {
-    let (position, declared) = inner.argument.as_ref()?;
-    let outer = arguments.get(*position)?.clone()?;
-    let is_same = outer.of_type.is_passed_as(declared);
-    match (&inner.path[1..], inner.conversion) {
-        ([], None) if is_same => Some(outer),
-        ([], Some(conversion)) if is_same => outer.converted(inner.of_type.clone(), conversion),
-        ([], _) => Some(Value { of_type: Type::Other, ..outer }),
-        (fields, _) if is_same && !outer.changed.contains(&fields[0]) => {
-            Some(outer.with_fields(fields, inner))
-        }
-        _ => None,
-    }
-}
-
 /// What a function returns for a part of its callee's result.
 fn returned_as(inner: &Value, effects: &Effects, callee: FunctionId) -> Option<Value> {
     let outcome = effects.outcome.as_ref()?;
     // The rows of a second call are not in the result.
-    let is_only_call = outcome.callee == Some(callee) && effects.calls.get(&callee)?.len() == 1;
+    let is_only_call =
+        effects.only_callees.get(&outcome.at) == Some(&callee) && effects.calls.get(&callee)?.len() == 1;
     if is_only_call { outcome.pass_on(inner) } else { None }
 }

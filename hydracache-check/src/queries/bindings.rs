@@ -91,8 +91,13 @@ impl Binding {
 
     /// The binding after the database has compared its values with this column.
     pub(super) fn compared_with(mut self, schema: &Schema, table: &str, column: &str) -> Self {
-        self.is_exact &=
-            self.values.iter().all(|value| value.of_type.is_compared_exactly(schema, table, column));
+        // The check reads no types from an ORM's migrations. But no column takes two `Uuid`s for equal.
+        let is_of_orm = self.is_lenient && schema.tables.get(table).is_some_and(|own| !own.types.has(column));
+        let is_exact = |of_type: &Type| {
+            (is_of_orm && of_type.plain_id() == Some(Id::Uuid))
+                || of_type.is_compared_exactly(schema, table, column)
+        };
+        self.is_exact &= self.values.iter().all(|value| is_exact(&value.of_type));
         self
     }
 
@@ -179,9 +184,25 @@ impl Value {
         self.path.extend_from_slice(fields);
         self.changed.clone_from(&of.changed);
         self.of_type = of.of_type.clone();
-        self.conversion = of.conversion;
+        self.conversion = self.conversion.max(of.conversion);
         self.restrict_to(&of.visible_in);
         self
+    }
+
+    /// What a caller with these arguments has for this value of its callee.
+    pub(crate) fn passed_as(&self, arguments: &[Option<Self>]) -> Option<Self> {
+        let (position, declared) = self.argument.as_ref()?;
+        let outer = arguments.get(*position)?.clone()?;
+        let is_same = outer.of_type.is_passed_as(declared);
+        match (&self.path[1..], self.conversion) {
+            ([], None) if is_same => Some(outer),
+            ([], Some(conversion)) if is_same => outer.converted(self.of_type.clone(), conversion),
+            ([], _) => Some(Self { of_type: Type::Other, ..outer }),
+            (fields, _) if is_same && !outer.changed.contains(&fields[0]) => {
+                Some(outer.with_fields(fields, self))
+            }
+            _ => None,
+        }
     }
 
     pub(super) fn restrict_to(&mut self, module: &[String]) {

@@ -64,7 +64,7 @@ impl Type {
     }
 
     /// The id, if both the tag and the database get it as it is.
-    fn plain_id(&self) -> Option<Id> {
+    pub(super) fn plain_id(&self) -> Option<Id> {
         match self {
             Self::Id(id) | Self::Optional(id) | Self::Struct(_, Some(Wraps::Transparent(id))) => Some(*id),
             Self::Struct(..) | Self::Tuple(_) | Self::List(_) | Self::Extractor(_) | Self::Other => None,
@@ -85,7 +85,7 @@ impl Type {
 
     /// Whether a parameter of the declared type gets this value as it is. With another type, the compiler has
     /// applied a `Deref`, or the callee is generic.
-    pub(crate) fn is_passed_as(&self, declared: &Self) -> bool {
+    pub(super) fn is_passed_as(&self, declared: &Self) -> bool {
         let has_struct = matches!(self, Self::Struct(..)) || matches!(declared, Self::Struct(..));
         self == declared || (!has_struct && self.is_spelled_like(declared))
     }

@@ -3,14 +3,11 @@
 use proc_macro2::LineColumn;
 
 use super::bindings::{ELEMENT, Type, Value};
-use crate::source::FunctionId;
 
 #[derive(Clone, Debug)]
 pub(crate) struct Outcome {
     /// Where the name of the called method or function begins.
     pub(crate) at: LineColumn,
-    /// The program's own function that it calls.
-    pub(crate) callee: Option<FunctionId>,
     /// The type of the call's rows. `Type::Other` if the function maps them, and does not say from what.
     pub(crate) row_type: Type,
     /// `result`, or `result.*` for a list, if the function returns each row whole.

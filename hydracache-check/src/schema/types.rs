@@ -29,6 +29,10 @@ impl ColumnTypes {
         self.0.get(column).copied().unwrap_or(ColumnType::Other)
     }
 
+    pub(crate) fn has(&self, column: &str) -> bool {
+        self.0.contains_key(column)
+    }
+
     /// A program may define a table for two databases. A type counts only if both agree.
     pub(super) fn declare(&mut self, column: &str, options: &[&str]) {
         let declared = ColumnType::of(options);

@@ -167,7 +167,8 @@ fn a_tag_by_hand_with_another_argument_is_reported() {
 
 #[test]
 fn ids_that_may_be_equal_are_only_listed() {
-    let listed = "  ids taken for equal: compared (`balance:{path}` and `account.id`), \
+    let listed = "  ids taken for equal: changed (`balance:{owner}` and `account.id`), \
+        compared (`balance:{path}` and `account.id`), \
         same_name (`balance:{id}` and `account.id`)";
     assert!(program("bank").report().unwrap_err().ends_with(listed));
 }

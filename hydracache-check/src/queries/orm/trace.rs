@@ -27,6 +27,10 @@ impl Trace {
         self.0.insert(ptr::from_ref(call).cast(), seen);
     }
 
+    pub(super) fn all(&self) -> impl Iterator<Item = &Seen> {
+        self.0.values()
+    }
+
     pub(super) fn get<T>(&self, call: &T) -> Option<&Seen> {
         self.0.get(&ptr::from_ref(call).cast())
     }

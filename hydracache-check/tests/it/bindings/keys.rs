@@ -61,7 +61,7 @@ fn a_string_is_an_id_where_the_database_compares_bytes() {
         ("sqlite => name varchar(9)", "deletes inserts updates"),
         ("postgres => name character varying", "deletes inserts updates"),
         ("postgres => name varchar(9)", "deletes"),
-        ("postgres => name text); create unique index i on t (lower(name)", "deletes inserts"),
+        ("postgres => name text); create unique index i on t (lower(name)", "deletes inserts updates"),
         ("sqlite => name text, unique (name collate nocase)", "deletes inserts"),
         ("sqlite => name text collate nocase", ""),
         ("postgres => name citext", ""),
@@ -88,4 +88,13 @@ fn a_uuid_as_text_needs_its_feature() {
     assert_eq!(with_manifest("sqlite | uuid", schema, code), "deletes t.id:id");
     assert_eq!(with_manifest("sqlite", schema, code), "");
     assert_eq!(with_manifest("sqlite", schema, &code.replace("Uuid", "u64")), "deletes t.id:id");
+}
+
+#[test]
+fn an_upsert_through_an_expression_binds_no_existing_row() {
+    let schema = "create table t (n int, name text); create unique index on t (lower(name))";
+    let code = r#"fn f(name: &str) {
+        query("insert into t (name) values (?) on conflict (lower(name)) do update set n = 1").bind(name);
+    }"#;
+    assert!(!with_manifest("postgres", schema, code).contains("updates"));
 }

@@ -122,3 +122,33 @@ fn a_write_of_one_row_has_the_columns_that_it_returns() {
     assert_eq!(returned("() -> Result<Post>", "let post = edit(db).await?; log().await?; Ok(post)"), "");
     assert_eq!(returned("() -> Result<Option<Post>>", "query_as(EDIT).fetch_optional(db).await"), "");
 }
+
+#[test]
+fn a_dropped_unique_key_no_longer_finds_one_row() {
+    let unnamed = "create unique index on posts (author)";
+    let inline = "alter table posts add unique (author)";
+    let renamed = "alter table posts add old int unique; alter table posts drop author; alter table posts rename old to author";
+    let cases = [
+        ("UNNAMED", "all"),
+        ("UNNAMED; drop index posts_topic_id_idx", "all"),
+        ("UNNAMED; drop index posts_author_idx", "page"),
+        ("UNNAMED; alter index posts_author_idx rename to one; drop index if exists one", "page"),
+        ("INLINE; drop index author on topics", "all"),
+        ("INLINE; drop index author on posts", "page"),
+        ("INLINE; alter table posts rename constraint posts_author_key to one", "all"),
+        (
+            "INLINE; alter table posts rename constraint posts_author_key to one; alter table posts drop constraint one",
+            "page",
+        ),
+        ("alter table posts add unique key one (author); drop index one on posts", "page"),
+        ("alter table posts add unique key one (author); alter table posts drop index one", "page"),
+        ("RENAMED", "all"),
+        ("RENAMED; alter table posts drop constraint posts_old_key", "page"),
+    ];
+    let code = r#"async fn f(db: Db) -> Result<Post> { query_as("select * from posts where author = 1").fetch_one(db).await }"#;
+    assert_cases(&cases, |sql| {
+        let sql = sql.replace("UNNAMED", unnamed).replace("INLINE", inline).replace("RENAMED", renamed);
+        let facts = all_facts(&sql, &format!("{PRELUDE} {code}")).join(" ");
+        facts.split(' ').nth(1).unwrap_or_default().to_owned()
+    });
+}

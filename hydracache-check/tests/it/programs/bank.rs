@@ -24,6 +24,7 @@ struct Branch {
 
 struct Account {
     id: i64,
+    cents: i64,
 }
 
 struct AccountId(i64);
@@ -87,6 +88,12 @@ mod right {
     #[invalidates(tags = ["balance:{id}"])]
     fn same_name(id: i64, account: &Account) {
         query(PAY).bind(account.id).execute();
+    }
+
+    #[invalidates(tags = ["balance:{owner}"])]
+    fn changed(owner: i64, mut account: Account) {
+        account.cents = owner;
+        query(PAY).bind(account.id).bind(account.cents).execute();
     }
 
     #[invalidates(tags = ["balance:{path}"])]

@@ -26,7 +26,7 @@ pub(super) fn executor_of(call: &ExprMethodCall) -> &Expr {
 }
 
 /// Whether the statements may return another value than their last expression, apart from an error.
-pub(super) fn leaves_early(statements: &[Stmt], is_fallible: bool) -> bool {
+pub(in crate::queries::code) fn leaves_early(statements: &[Stmt], is_fallible: bool) -> bool {
     let findings = Findings::of(statements, None);
     findings.returns_early || (findings.has_question_mark && !is_fallible)
 }

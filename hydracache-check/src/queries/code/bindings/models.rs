@@ -7,7 +7,7 @@ use syn::{Expr, PatIdent, ReceiverKind, Stmt};
 use super::last_writes::is_last;
 use super::returned::success_type;
 use super::without_errors;
-use crate::queries::bindings::{RESULT, Type, Value};
+use crate::queries::bindings::{Conversion, RESULT, Type, Value};
 use crate::queries::code::scope::Scope;
 use crate::queries::variables::{Variables, only_reads};
 use crate::source::{is_written_out, wrapped_in};
@@ -24,6 +24,8 @@ impl Scope<'_> {
             return None;
         }
         value.changed.extend(variable.changed_fields.iter().map(|change| change.field.clone()));
+        // As after any conversion, a tag by hand with another id is then only listed.
+        value.conversion = value.conversion.max(Some(Conversion::Lossless));
         Some(value)
     }
 

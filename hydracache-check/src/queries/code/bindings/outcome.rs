@@ -287,16 +287,7 @@ impl<'a> Trace<'a, '_> {
             None => (row.of_type.clone(), self.scope.fields_of(&row), Some(row)),
         };
         Some((
-            Outcome {
-                at: name.span().start(),
-                callee: None,
-                row_type,
-                row,
-                fields,
-                fields_of_first,
-                is_list,
-                is_final,
-            },
+            Outcome { at: name.span().start(), row_type, row, fields, fields_of_first, is_list, is_final },
             call,
         ))
     }

@@ -5,7 +5,7 @@ use syn::{Block, Expr, ExprMethodCall, Stmt, UnOp};
 use super::{Prover, Seen};
 use crate::queries::orm::value::Value;
 use crate::queries::variables::Mention;
-use crate::source::ungrouped;
+use crate::source::{Function, ungrouped};
 
 /// An expression and the methods that are called on it, without `?`, `.await` and `&`.
 pub(super) struct Chain<'a> {
@@ -39,6 +39,14 @@ impl<'a> Prover<'a> {
     pub(super) fn function_link(&self, expr: &'a Expr) -> Option<Link<'a>> {
         let Expr::Call(call) = expr else { return None };
         let seen = self.trace.get(call)?;
+        // SeaORM generates `find_by_<field>`, but a trait of the program may give that name any meaning.
+        let is_namesake = |own: &Function| {
+            own.name == seen.name && own.owner.is_some() && own.arity() == Some(call.args.len())
+        };
+        let is_generated = seen.name.split_once("_by_").is_some_and(|(_, field)| field != "id");
+        if is_generated && self.catalog.source.functions.iter().any(is_namesake) {
+            return None;
+        }
         Some(Link { name: &seen.name, arguments: call.args.iter().collect(), seen, is_certain: true })
     }
 
@@ -52,6 +60,7 @@ impl<'a> Prover<'a> {
             | Expr::Unary(syn::ExprUnary { expr: inner, op: UnOp::Deref(_), .. }) => {
                 self.chain_from(inner, stop)
             }
+            Expr::MethodCall(_) if self.helper(expr).is_some() => Some(Chain::of(expr)),
             Expr::MethodCall(call) => {
                 let mut chain = self.chain_from(&call.receiver, stop)?;
                 if let ("apply_if", Some(Expr::Closure(closure))) = (self.link(call)?.name, call.args.last())

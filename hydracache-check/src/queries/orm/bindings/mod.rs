@@ -11,11 +11,13 @@
 //! | `reads.rs` | the bindings of a query |
 //! | `writes.rs` | those of an insert, an update or a delete |
 //! | `models.rs` | which row a model stands for, and what an active model sets |
+//! | `helpers.rs` | the same for a model that another function returns |
 //! | `structs.rs` | what Diesel's `values` and `set` take |
 //! | `returned.rs` | the columns that are in the function's result |
 
 mod chains;
 mod conditions;
+mod helpers;
 mod models;
 mod reads;
 mod returned;
@@ -23,15 +25,15 @@ mod structs;
 mod writes;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::ptr;
+use std::{mem, ptr};
 
 use syn::Expr;
 use syn::spanned::Spanned;
 
 use super::catalog::{Catalog, Scope};
-use super::flow::Flow;
+use super::flow::{Flow, Orm};
 use super::trace::{Seen, Trace};
-use crate::queries::bindings::{self, Binding};
+use crate::queries::bindings::{self, Binding, Operand};
 use crate::queries::effects::{ALL, Effects, Kind, Refused};
 use crate::queries::variables::Variables;
 use crate::schema::Schema;
@@ -51,34 +53,31 @@ enum Given<'a> {
 type Columns<'a> = BTreeMap<String, Given<'a>>;
 
 struct Prover<'a> {
+    orms: &'a [&'a dyn Orm],
     catalog: &'a Catalog<'a>,
     schema: &'a Schema,
     scope: Scope<'a>,
     function: FunctionId,
     effects: &'a Effects,
+    all_effects: &'a [Effects],
     trace: &'a Trace,
     variables: Variables<'a>,
+    /// How many callers wait for the model that this function returns.
+    depth: usize,
 }
 
 /// Adds the bindings to the findings of a function that `flow` has read.
-pub(super) fn add(flow: &mut Flow<'_>, function: FunctionId, effects: &Effects) {
-    let findings = &mut flow.findings;
-    if findings.queries.is_empty() && findings.writes.is_empty() {
+pub(super) fn add(flow: &mut Flow<'_>, function: FunctionId, effects: &[Effects]) {
+    if flow.findings.queries.is_empty() && flow.findings.writes.is_empty() {
         return;
     }
-    let prover = Prover {
-        catalog: flow.catalog,
-        schema: flow.schema,
-        scope: flow.scope,
-        function,
-        effects,
-        trace: &flow.trace,
-        variables: Variables::of(flow.function),
-    };
+    let mut findings = mem::take(&mut flow.findings);
+    let prover = Prover::new(flow, function, effects);
     for &call in &prover.variables.calls {
-        prover.add_read(call, findings);
-        prover.add_write(call, findings);
+        prover.add_read(call, &mut findings);
+        prover.add_write(call, &mut findings);
     }
+    flow.findings = findings;
 }
 
 /// A loaded model is saved by its primary key. Its row still has the value that it was found by only if no
@@ -109,8 +108,27 @@ fn refused(columns: &Columns<'_>) -> Refused {
 }
 
 impl<'a> Prover<'a> {
+    fn new(flow: &'a Flow<'a>, function: FunctionId, all_effects: &'a [Effects]) -> Self {
+        Self {
+            orms: flow.orms,
+            catalog: flow.catalog,
+            schema: flow.schema,
+            scope: flow.scope,
+            function,
+            effects: &all_effects[function],
+            all_effects,
+            trace: &flow.trace,
+            variables: Variables::of(flow.function),
+            depth: 0,
+        }
+    }
+
+    fn operand(&self, expr: &Expr) -> Option<&'a Operand> {
+        self.effects.operands.get(&ptr::from_ref(expr))
+    }
+
     fn given(&self, expr: &'a Expr) -> Given<'a> {
-        match self.effects.operands.get(&ptr::from_ref(expr)) {
+        match self.operand(expr) {
             Some(operand) => Given::Argument(operand.value.clone()),
             None => Given::Code(expr),
         }

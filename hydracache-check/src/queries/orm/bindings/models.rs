@@ -1,7 +1,5 @@
 //! Which row a model stands for, and what an active model sets.
 
-use std::ptr;
-
 use syn::{Expr, ExprStruct, Member};
 
 use super::chains::Chain;
@@ -45,8 +43,8 @@ pub(super) struct Model<'a> {
 
 impl<'a> Prover<'a> {
     pub(super) fn model(&self, chain: &Chain<'a>, table: TableId) -> Option<Model<'a>> {
-        let kept =
-            chain.links.iter().rev().take_while(|link| link.is_certain && KEEPING.contains(&link.name));
+        let is_kept = |name| KEEPING.contains(&name) || name == "reset_all";
+        let kept = chain.links.iter().rev().take_while(|link| link.is_certain && is_kept(link.name));
         let (origin, conversions) = chain.links.split_at(chain.links.len() - kept.count());
         // The program's own `From` may do anything. SeaORM's takes a model, and is the last conversion.
         let mut converted = conversions.iter().filter(|link| link.name.starts_with("into"));
@@ -70,6 +68,12 @@ impl<'a> Prover<'a> {
         // Wherever a model comes from, its active model begins with no column set.
         let mut model =
             known.or_else(|| is_stored.then(|| Model { is_complete: true, ..Model::default() }))?;
+        if conversions.iter().any(|link| link.name == "reset_all") {
+            let declared = &self.catalog.tables[table];
+            for column in declared.columns.values().filter(|column| !declared.key.contains(column)) {
+                model.set.entry(column.clone()).or_insert(Given::Unknown);
+            }
+        }
         for &mention in &chain.variables {
             self.apply_changes(mention, table, &mut model)?;
         }
@@ -97,6 +101,9 @@ impl<'a> Prover<'a> {
         if let Expr::Struct(literal) = start {
             return self.literal(literal, table);
         }
+        if self.helper(start).is_some() {
+            return self.model_of_helper(start, table);
+        }
         if let Some(call) = self.function_link(start) {
             let is_own =
                 call.seen.receiver.entity() == Some(table) || call.is_of(&["ActiveModelTrait", "Default"]);
@@ -112,7 +119,7 @@ impl<'a> Prover<'a> {
                 _ => None,
             };
         }
-        let (path, _) = self.effects.operands.get(&ptr::from_ref(start))?.row.as_ref()?;
+        let (path, _) = self.operand(start)?.row.as_ref()?;
         let row = self.catalog.type_at(path)?;
         let is_of_table = row.entity().or_else(|| row_table(self.catalog, &row)) == Some(table);
         let key = self.catalog.tables[table].key.iter().cloned().zip(self.key_of_argument(start)?);

@@ -41,7 +41,6 @@ impl Clause {
             | "then_order_by"
             | "for_update"
             | "lock_exclusive" => Self::Plain,
-            _ if method.starts_with("filter_by_") => Self::Plain,
             "select" | "select_only" | "column" | "columns" | "column_as" | "expr" | "expr_as"
             | "into_json" | "into_model" | "into_partial_model" | "into_tuple" => Self::Selection,
             "inner_join" | "left_join" | "left_outer_join" | "join" | "find_also_related"
@@ -95,9 +94,6 @@ impl<'a> Prover<'a> {
                 _ if !link.is_certain => {}
                 ("filter", [condition]) => terms.extend(self.terms(condition)),
                 ("find", [key]) => terms.extend(self.terms_of_key(table, key)),
-                (name, [key]) if name.starts_with("filter_by_") => {
-                    terms.extend(self.terms_by(table, name, key));
-                }
                 _ => {}
             }
         }
@@ -195,10 +191,12 @@ impl<'a> Prover<'a> {
         bindings.collect()
     }
 
-    /// Whether the column exists, and the ORM does not cast its values.
+    /// Whether the column exists, and neither the ORM nor the database changes its values.
     pub(super) fn is_plain(&self, table: TableId, column: &str) -> bool {
         let table = &self.catalog.tables[table];
-        self.schema.has_column(&table.name, column) && !table.cast_columns.contains(column)
+        self.schema.has_column(&table.name, column)
+            && !table.cast_columns.contains(column)
+            && !self.schema.computed_columns.contains(column)
     }
 }
 

@@ -9,9 +9,9 @@ use super::chains::Link;
 use super::conditions::{Terms, columns_of};
 use super::reads::Clause;
 use crate::queries::bindings::{self, Binding, Bindings, Type};
-use crate::queries::effects::{ALL, Names, ReturnedRows};
+use crate::queries::effects::{ALL, Names, ReturnedRows, overlap};
 use crate::queries::orm::catalog::{Library, attributes};
-use crate::queries::orm::findings::Findings;
+use crate::queries::orm::findings::{Findings, Query};
 use crate::queries::orm::value::{QueryId, TableId, Value};
 use crate::queries::orm::{diesel, sea};
 use crate::queries::outcome::Outcome;
@@ -51,13 +51,14 @@ impl<'a> Prover<'a> {
         let joins = links.iter().filter(|link| Clause::of(link.name) == Some(Clause::Join)).count();
         let tables: BTreeSet<_> = query.parts.iter().map(|part| part.table).collect();
         let has_plain_joins = tables.len() == query.parts.len() && tables.len() == joins + 1;
-        let has_unknown = findings.has_unknown_columns || findings.has_unknown_term;
+        let has_unknown =
+            findings.has_unknown_columns || findings.has_unknown_term || self.may_call_routine();
         if !is_alone || !has_plain_joins || has_unknown || !links.iter().all(is_plain) {
             return None;
         }
         let table = query.main_table()?;
         let has_limit = links.iter().any(|link| Clause::of(link.name) == Some(Clause::Page));
-        let is_page = has_limit || !(outcome.is_list || (joins == 0 && self.finds_one_row(table, terms)));
+        let is_page = has_limit || !(outcome.is_list || self.has_one_row(query, terms));
         // A tag for each row of a whole table would cost more than it saves.
         if !is_page && terms.is_empty() && links.iter().all(|link| link.name != "filter") {
             return None;
@@ -76,10 +77,34 @@ impl<'a> Prover<'a> {
             }
         }
         let deciding: Vec<_> = query.parts.iter().map(|part| findings.deciding(part, is_page)).collect();
+        // Any update may change a computed column, and thus bring a row into the result.
+        if deciding.iter().any(|columns| overlap(columns, &self.schema.computed_columns)) {
+            return None;
+        }
         for ((part, columns), deciding) in findings.queries[id].parts.iter_mut().zip(columns).zip(deciding) {
             part.rows = Some(ReturnedRows { columns, deciding, is_page });
         }
         Some(())
+    }
+
+    /// Whether unique keys leave one row of the main table, and at most one partner in each join with it.
+    fn has_one_row(&self, query: &Query, terms: &Terms<'a>) -> bool {
+        let Some((main, joined)) = query.parts.split_first() else { return false };
+        let has_one_partner = |table: TableId| {
+            let pairs =
+                query.equal_columns.iter().filter(|(from, to)| from.table == main.table && to.table == table);
+            let columns = pairs.map(|(_, to)| to.name.clone()).collect();
+            self.schema.finds_one_row(&self.catalog.tables[table].name, &columns)
+        };
+        self.finds_one_row(main.table, terms) && joined.iter().all(|part| has_one_partner(part.table))
+    }
+
+    /// A function of the schema may read any column.
+    fn may_call_routine(&self) -> bool {
+        self.trace.all().any(|call| match &call.receiver {
+            Value::Foreign(owner) => owner == "Func" && call.name == "cust",
+            _ => self.schema.routines_named(&call.name).next().is_some(),
+        })
     }
 
     pub(super) fn finds_one_row(&self, table: TableId, terms: &Terms<'a>) -> bool {

@@ -1,7 +1,5 @@
 //! What Diesel's `values` and `set` take, and the key of a model that is an argument.
 
-use std::ptr;
-
 use syn::{Expr, Field, ItemStruct, Member};
 
 use super::{Columns, Given, Prover};
@@ -58,7 +56,7 @@ impl<'a> Prover<'a> {
 
     /// `flow` takes a list for its elements, so only the syntax or an argument's type can tell.
     pub(super) fn is_one_row(&self, values: &'a Expr) -> bool {
-        match self.effects.operands.get(&ptr::from_ref(values)) {
+        match self.operand(values) {
             Some(operand) => matches!(operand.value.of_type, Type::Struct(..)),
             None => self.chain(values).is_some_and(|chain| match &chain.links[..] {
                 [] => matches!(chain.start, Expr::Struct(_) | Expr::Tuple(_)),
@@ -69,7 +67,7 @@ impl<'a> Prover<'a> {
     }
 
     fn fields_of_argument(&self, expr: &Expr) -> Option<Fields<'a>> {
-        let (path, fields) = self.effects.operands.get(&ptr::from_ref(expr))?.row.as_ref()?;
+        let (path, fields) = self.operand(expr)?.row.as_ref()?;
         let fields = fields.iter().map(|(name, value)| (name.clone(), Given::Argument(value.clone())));
         Some((self.catalog.struct_at(path)?.1, fields.collect()))
     }
@@ -100,7 +98,7 @@ impl<'a> Prover<'a> {
 
     /// The parts of the primary key of a single model, of either ORM.
     pub(super) fn key_of_argument(&self, expr: &Expr) -> Option<Vec<Given<'a>>> {
-        let operand = self.effects.operands.get(&ptr::from_ref(expr))?;
+        let operand = self.operand(expr)?;
         let Type::Struct(path, ..) = &operand.value.of_type else { return None };
         let (item, fields) = self.fields_of_argument(expr)?;
         let find = |is_meant: &dyn Fn(&str) -> bool| {

@@ -40,7 +40,7 @@ pub(crate) struct Flow<'a> {
     /// Whether the function, or one that it calls, has SQL in a string that a variable may hold.
     pub(crate) has_sql_strings: bool,
     pub(crate) function: &'a Function,
-    orms: &'a [&'a dyn Orm],
+    pub(super) orms: &'a [&'a dyn Orm],
     /// A later variable shadows an earlier one.
     variables: Vec<(String, Value)>,
     clause: Clause,

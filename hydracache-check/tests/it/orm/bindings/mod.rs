@@ -14,7 +14,8 @@ const SCHEMA: &str = "
         code int not null unique,
         editor int,
         rank int default 1
-    );";
+    );
+    create function can_see(post int) returns bool as $$ select true $$ language sql;";
 
 /// The facts about `f` that begin with one of these words.
 fn facts(code: &str, words: &[&str]) -> String {

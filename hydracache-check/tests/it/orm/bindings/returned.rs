@@ -41,6 +41,7 @@ fn a_plain_query_of_diesel_returns_its_rows() {
         ("Result<Vec<Shifted>> { OF_TOPIC.select((posts::id,)).load(c) }", ""),
         ("Result<Vec<ByHand>> { OF_TOPIC.load(c) }", ""),
         ("Result<Vec<Post>> { posts::table.load(c) }", ""),
+        ("Result<Vec<Post>> { OF_TOPIC.filter(can_see(posts::id)).load(c) }", ""),
         ("Result<Vec<Post>> { OF_TOPIC.distinct_on(posts::rank).load(c) }", ""),
         ("Result<Vec<(i64, i64)>> { OF_TOPIC.select((posts::id, count_star())).load(c) }", ""),
         (
@@ -90,9 +91,41 @@ fn a_plain_query_of_sea_orm_returns_its_rows() {
             "",
         ),
         ("Result<Vec<post::Model>> { OF_TOPIC.cursor_by(sort.parse()?).first(9).all(db).await }", ""),
+        (
+            r#"Result<Vec<post::Model>> { OF_TOPIC.filter(Expr::expr(Func::cust("can_see").arg(Expr::col(Column::Id))).eq(true)).all(db).await }"#,
+            "",
+        ),
+        (
+            "Result<Option<(post::Model, Option<topic::Model>)>> { Post::find().filter(Column::Code.eq(a)).find_also_related(topic::Entity).one(db).await }",
+            "returns all of posts:result.0.id by code+topic_id, returns all of topics:result.0.topic_id by id",
+        ),
+        (
+            "Result<Option<(topic::Model, Option<post::Model>)>> { topic::Entity::find_by_id(a).find_also_related(Post).one(db).await }",
+            "returns page of topics:result.0.id by id",
+        ),
         ("Result<Vec<post::Model>> { OF_TOPIC.group_by(Column::Editor).all(db).await }", ""),
     ];
     assert_cases(&cases, with_sea_orm);
+}
+
+#[test]
+fn a_column_that_a_migration_computes_may_not_decide() {
+    let cases = [
+        (r#"integer(Column::Code).extra("default 1")"#, "returns page of posts:result.*.id by code+topic_id"),
+        (
+            r#"integer(Column::Rank).extra("ON UPDATE now()")"#,
+            "returns page of posts:result.*.id by code+topic_id",
+        ),
+        (r#"integer(Column::Code).extra("ON UPDATE now()")"#, ""),
+        (r#"ColumnDef::new(Column::Code).integer().generated(Expr::cust("rank"), true)"#, ""),
+        ("column.extra(options)", ""),
+    ];
+    assert_cases(&cases, |column| {
+        with_sea_orm(&format!(
+            "Result<Vec<post::Model>> {{ OF_TOPIC.order_by_asc(Column::Code).limit(9).all(db).await }}
+            impl MigrationTrait for First {{ async fn up(&self) {{ Table::create().table(Post).col({column}); }} }}"
+        ))
+    });
 }
 
 const TOPIC: &str = "returns topics.forum:result.forum, returns topics.id:result.id";

@@ -64,6 +64,15 @@ fn a_filter_that_each_row_passes_binds() {
 }
 
 #[test]
+fn a_trait_of_the_program_may_give_a_generated_name_any_meaning() {
+    let search = "trait Search { fn find_by_code(least: i64) -> Select<Post> { Post::find().filter(Column::Code.gt(least)) } }";
+    let extension = "impl Filters for Select<Post> { fn filter_by_code(self, least: i64) -> Self { self.filter(Column::Code.gt(least)) } }";
+    assert_eq!(proved(&program("", "Post::find_by_code(a).all(db)")), "reads code:a");
+    assert_eq!(proved(&program(search, "Post::find_by_code(a).all(db)")), "");
+    assert_eq!(proved(&program(extension, "Post::find().filter_by_code(a).all(db)")), "");
+}
+
+#[test]
 fn a_statement_binds_its_filter_and_its_values() {
     let cases = [
         ("Post::delete_by_id(a).exec(db)", "deletes id:a"),
@@ -94,6 +103,7 @@ fn an_active_model_binds_its_key_and_what_it_certainly_sets() {
         ("let mut m = row.into_active_model(); m.code = Set(a); m.update(db)", "updates id:row.id"),
         ("let mut m = row.into_active_model(); m.id = Set(a); m.code = Set(b); m.update(db)", "updates id:a"),
         ("let mut m = row.into_active_model(); if x { m.id = Set(a); } m.update(db)", ""),
+        ("row.into_active_model().reset_all().update(db)", "updates id:row.id"),
         ("given.update(db)", ""),
     ];
     assert_cases(&cases, in_body);
@@ -120,6 +130,63 @@ fn a_loaded_model_binds_the_key_that_found_it() {
     ];
     assert_cases(&cases, |load| updates("", load));
     assert_eq!(updates(renumber, by_code), "");
+}
+
+#[test]
+fn a_helper_passes_on_the_key_that_found_its_model() {
+    let updates = |helper: &str, call: &str| {
+        let helper = helper.replace("FOUND", "Post::find_by_id(id).one(db).await?.ok_or(Gone)");
+        let load =
+            format!("async fn load(db: &DbConn, id: i64) -> Result<post::Model, Error> {{ {helper} }}");
+        let items = format!(
+            "{load} async fn outer(id: u32, db: &DbConn) -> Result<post::Model, Error> {{ load(db, id as i64).await }}
+            struct Store(DbConn); impl Store {{ {} }}",
+            load.replace("load(db: &DbConn", "require(&self")
+        );
+        let body =
+            format!("let mut m = {call}.await?.into_active_model(); m.editor = Set(None); m.update(db)");
+        facts(&program(&items, &body).replace("b: i64,", "b: u32, store: &Store,"), &["updates"])
+    };
+    let helpers = [
+        ("FOUND", "updates id:a"),
+        ("let found = FOUND?; if found.rank < 0 { return Err(Hidden); } Ok(found)", "updates id:a"),
+        ("if id == 0 { return Ok(first()); } FOUND", ""),
+        ("if id == 0 { Ok(first()) } else { FOUND }", ""),
+        ("let id = id + 1; FOUND", ""),
+        ("let mut found = FOUND?; found.id = 1; Ok(found)", ""),
+        ("let found = FOUND?; load(db, found.code).await", ""),
+        (r#"Post::find_by_id(id).filter(Expr::cust("1 or 1")).one(db).await?.ok_or(Gone)"#, ""),
+    ];
+    assert_cases(&helpers, |helper| updates(helper, "load(db, a)"));
+    let calls = [
+        ("outer(b, db)", "updates id:b"),
+        ("store.require(topic.forum)", "updates id:topic.forum"),
+        ("unknown().require(a)", ""),
+        ("load(db, a + 1)", ""),
+    ];
+    assert_cases(&calls, |call| updates("FOUND", call));
+}
+
+#[test]
+fn a_helper_passes_on_what_it_sets() {
+    let helper = "fn new(code: i64, topic: i64) -> ActiveModel {
+        ActiveModel { code: Set(code), topic_id: Set(topic + 1), ..Default::default() }
+    }";
+    let cases = [
+        ("new(b, a).insert(db)", "inserts code:b"),
+        ("let mut m = new(b, a); m.code = Set(a); m.insert(db)", "inserts code:a"),
+        ("let mut m = new(b, a); if x { m.code = Set(a); } m.insert(db)", ""),
+    ];
+    assert_cases(&cases, |body| proved(&program(helper, body)));
+}
+
+#[test]
+fn a_uuid_needs_no_declared_column_but_a_string_does() {
+    let code = r#"use sea_orm::*;
+        #[derive(DeriveEntityModel)] #[sea_orm(table_name = "keys")]
+        pub struct Model { #[sea_orm(primary_key)] pub id: KEY }
+        async fn f(a: KEY, db: &DbConn) { Entity::delete_by_id(a).exec(db).await; }"#;
+    assert_cases(&[("Uuid", "deletes keys.id:a"), ("String", "")], |key| proved(&code.replace("KEY", key)));
 }
 
 #[test]

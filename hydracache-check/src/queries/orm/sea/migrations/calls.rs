@@ -5,6 +5,7 @@ use syn::Expr;
 use super::builders::{Builder, Kind, Step};
 use super::terms::Term;
 use super::walk::Walk;
+use crate::queries::effects::ALL;
 use crate::queries::orm::catalog::Scope;
 use crate::source::{FileId, FunctionId, Unreadable, line_of, name_of, words};
 
@@ -78,6 +79,10 @@ impl Walk<'_> {
         if hides_key(&receiver, &name, &arguments) {
             self.doubt(place);
         }
+        if computes_column(&name, &arguments) {
+            let column = self.column_of(&call.receiver).unwrap_or_else(|| ALL.to_owned());
+            self.history.computed_columns.insert(column);
+        }
         match receiver {
             Term::Builder(id) => self.build(id, name, arguments),
             Term::Relation => Term::Relation,
@@ -89,6 +94,15 @@ impl Walk<'_> {
                 }
             }
             _ => self.hand_over(&arguments),
+        }
+    }
+
+    /// For a chain that begins with `ColumnDef::new(name)`, or with a shorthand such as `timestamp(name)`.
+    fn column_of(&mut self, definition: &Expr) -> Option<String> {
+        match definition {
+            Expr::MethodCall(call) => self.column_of(&call.receiver),
+            Expr::Call(call) => Some(self.term(call.args.first()?).name()?.to_lowercase()),
+            _ => None,
         }
     }
 
@@ -149,6 +163,19 @@ impl Walk<'_> {
             what: "this foreign key is not understood. Its tables, columns and actions must be constants"
                 .to_owned(),
         });
+    }
+}
+
+/// Whether the call may let the database assign a column in each update.
+fn computes_column(method: &str, arguments: &[Term]) -> bool {
+    match (method, arguments) {
+        ("extra" | "custom", [Term::Name(sql)]) => {
+            let sql = sql.to_lowercase();
+            let mut words = sql.split(|letter: char| !letter.is_alphabetic());
+            words.any(|word| word == "as" || word == "update") && !sql.contains("references")
+        }
+        ("generated", [_, _]) | ("extra", [_]) => true,
+        _ => false,
     }
 }
 

@@ -109,6 +109,7 @@ fn merge(history: History, schema: &mut Schema) {
         known.is_undefined &= table.is_undefined;
         known.references.extend(table.references.into_iter().filter(has_action));
     }
+    schema.computed_columns = history.computed_columns;
     schema.unreadable.extend(history.unreadable);
 }
 

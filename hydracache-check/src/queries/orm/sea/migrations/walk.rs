@@ -11,6 +11,7 @@ use syn::{Expr, FnArg, Lit, Pat, Stmt};
 
 use super::builders::Builder;
 use super::terms::Term;
+use crate::queries::effects::Names;
 use crate::queries::orm::catalog::Catalog;
 use crate::source::{
     Function, FunctionId, Unreadable, last_word, macro_contents, name_of, read_text, ungrouped, words,
@@ -25,6 +26,7 @@ pub(super) struct History {
     pub(super) scripts: Vec<String>,
     /// The table and the name of each key that a builder drops.
     pub(super) dropped_keys: Vec<(String, String)>,
+    pub(super) computed_columns: Names,
     pub(super) unreadable: Vec<Unreadable>,
 }
 
