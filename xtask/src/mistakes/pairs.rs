@@ -21,7 +21,7 @@ const TEST: &str = "compare::each_write_against_each_read";
 const SOURCE: &str = "src/program.rs";
 
 /// Only these programs need them, so the workspace does not build them.
-const FEATURES: &str = "sqlx/derive,diesel/returning_clauses_for_sqlite_3_35";
+const FEATURES: &str = "sqlx/macros,diesel/returning_clauses_for_sqlite_3_35";
 
 struct Subject {
     name: &'static str,
@@ -75,6 +75,7 @@ impl Subject {
         let servers = self.server.map(Servers::start_only).transpose()?.unwrap_or_default();
         let variables: Vec<_> = servers.variables().collect();
 
+        self.create_database(&service)?;
         service.write_copy(self.files()?, "")?;
         let untagged = service.build_copy()?;
         let tagged_apart = apart::tagged(&service, &untagged)?;
@@ -103,6 +104,21 @@ impl Subject {
             return Ok(fs::write(file, table)?);
         }
         ensure_recorded(&fs::read_to_string(file)?, &table)
+    }
+
+    /// The macros of sqlx need the tables when they are compiled.
+    fn create_database(&self, service: &Service) -> anyhow::Result<()> {
+        let Ok(test) = fs::read_to_string(self.file("create.rs")) else { return Ok(()) };
+        let mut files = self.files()?;
+        files.insert("src/main.rs".into(), test);
+        service.write_copy(files, "")?;
+        if service.database().exists() {
+            fs::remove_file(service.database())?;
+        }
+        match service.build_copy()?.run("create", &[])? {
+            Outcome::Passed(_) => Ok(()),
+            Outcome::Panicked(message) => bail!("cannot create the database:\n{message}"),
+        }
     }
 
     /// For each read, how many entries were hits after a write. Fails if one was stale.
@@ -154,10 +170,14 @@ uuid.workspace = true
         }
         let schema =
             if self.server.is_some() { self.file("schema.sql") } else { directory().join("schema.sql") };
+        let mut source = fs::read_to_string(self.file("program.rs"))?;
+        if self.server.is_none() {
+            write!(source, "\n{}", fs::read_to_string(self.file("writes.rs"))?)?;
+        }
         Ok(Files::from([
             ("Cargo.toml".into(), manifest),
             ("src/main.rs".into(), main),
-            (SOURCE.into(), fs::read_to_string(self.file("program.rs"))?),
+            (SOURCE.into(), source),
             ("migrations/1_schema.sql".into(), fs::read_to_string(schema)?),
         ]))
     }

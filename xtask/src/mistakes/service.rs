@@ -103,6 +103,11 @@ impl<'a> Service<'a> {
         self.copy.join(file)
     }
 
+    /// The file of SQLite in which the macros of sqlx look for the tables.
+    pub(super) fn database(&self) -> PathBuf {
+        self.output.join("schema.db")
+    }
+
     /// The files of the copy, which the fix mode may have changed.
     pub(super) fn read_copy(&self) -> anyhow::Result<Files> {
         edited(&self.copy, [])
@@ -171,6 +176,8 @@ impl<'a> Service<'a> {
         let manifest = self.copy.join(package.manifest_path.strip_prefix(self.original)?);
         rustc.env("CARGO_MANIFEST_DIR", manifest.parent().unwrap_or(&self.copy));
         rustc.env("CARGO_PKG_NAME", package.name.as_str()).env("CARGO_CRATE_NAME", &name);
+        rustc.env("DATABASE_URL", format!("sqlite:{}", self.database().display()));
+        rustc.env("CARGO", workspace::cargo_program());
         workspace::output(rustc.env("CARGO_PKG_VERSION", package.version.to_string()))?;
         Ok(file)
     }

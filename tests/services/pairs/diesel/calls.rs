@@ -72,7 +72,8 @@ pub fn writes(&Database(db): &Database) -> Vec<Call> {
         for (id, topic, slug) in [(1, 22, "z"), (5, 23, "e"), (3, 21, "c")] =>
             retitle_model(of!(db), &model(id, topic, slug)), move_model(of!(db), &model(id, topic, slug)),
             save(of!(db), &model(id, topic, slug)), save_changes(of!(db), &model(id, topic, slug)),
-            delete_model(of!(db), &model(id, topic, slug)), move_post(of!(db), id, topic), load_and_save(of!(db), id, topic);
+            delete_model(of!(db), &model(id, topic, slug)), move_post(of!(db), id, topic), load_and_save(of!(db), id, topic),
+            save_after_helper(of!(db), id, topic);
         for slug in ["a", "b"] =>
             retitle_by_slug(of!(db), slug), retitle_returning(of!(db), slug), retitle_and_fail(of!(db), slug), delete_returning(of!(db), slug);
         for old in ["same", "fifth"] => retitle_several(of!(db), old);

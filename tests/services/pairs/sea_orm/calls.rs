@@ -60,12 +60,13 @@ pub fn writes(&Database(db): &Database) -> Vec<Call> {
         for id in [1, 3, 5, 6] => retitle(db, id, "new"), delete(db, id);
         for id in [1, 5] =>
             retitle_by_narrow_cast(db, id + 256), retitle_by_field(db, PostId(id)), retitle_is_in(db, vec![id, 2]),
-            retitle_through_helper(db, id),
+            retitle_through_helper(db, id), retitle_or_first(db, id), retitle_second_argument(db, id, 2),
             retitle_another(db, id), retitle_parent(db, id), delete_any(db, id), move_returning(db, id), move_and_return_old(db, id),
             retitle_and_fail(db, post::ActiveModel { id: Set(id), title: Set("new".to_owned()), ..Default::default() });
         for (id, topic) in [(1, 22), (5, 23)] =>
             move_post(db, id, topic), move_in_a_helper(db, id, topic), move_by_column(db, id, topic), move_in_a_branch(db, id, topic),
-            save(db, model(id, topic)), delete_model(db, model(id, topic)), insert_and_retitle(db, id, topic);
+            save(db, model(id, topic)), delete_model(db, model(id, topic)), insert_and_retitle(db, id, topic),
+            move_by_a_builder(db, id, topic);
         for id in [None, Some(1)] => save_new_or_old(db, id, 23);
         for id in [3, 1] => renumber_room(db, id), retitle_two(db, id);
         for slug in ["a", "b"] => retitle_by_slug(db, slug);

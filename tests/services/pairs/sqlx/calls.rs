@@ -59,6 +59,8 @@ pub fn reads(&Database(db): &Database) -> Vec<Call> {
             helper_twice(db, topic), mapped_with_another_list(db, topic);
         for number in [1, 3] => nicks(db, number), labels(db, number), cards_of_size(db, number), count_of_size(db, number), siblings(db, number);
         for text in ["a"] => card_by_text(db, text);
+        for id in [1, 5] => macro_by_id(db, PostId(id)), macro_by_cast(db, id as u64);
+        for topic in [21, 22] => macro_list(db, topic), macro_mapped(db, topic - 10), macro_with_another_id(db, topic);
         for limit in [1, 3] => top(db, limit);
         for author in [11, 12] => mapped(db, author);
         for start in ["s", "n"] => search(db, start);
@@ -80,6 +82,9 @@ pub fn writes(&Database(db): &Database) -> Vec<Call> {
         for name in ["a", "A"] =>
             retitle_by_lowercase(db, name), use_nick(db, name), put_label(db, name), put_label_without_target(db, name),
             edit_note(db, name), edit_note_by_wrapper(db, &Code(name.to_owned()));
+        for (id, name) in [(1, "a"), (5, "e")] =>
+            macro_retitle(db, PostId(id)), macro_retitle_by_cast(db, id + 256), macro_retitle_returning(db, name);
+        for code in ["a", "A"] => macro_edit_note(db, Code(code.to_owned()));
         for old in ["same", "fifth"] => retitle_several(db, old);
         for topic in [21, 23] => retitle_topic(db, topic), delete_topic(db, topic), create(db, topic), create_through_helper(db, topic);
         for (id, score) in [(3, 10), (1, 0), (5, 2), (6, 3)] => rescore(db, id, score);
