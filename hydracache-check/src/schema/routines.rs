@@ -55,6 +55,23 @@ impl Schema {
         self.routines.get(name).into_iter().flatten()
     }
 
+    /// The functions that a query can call, and that may read rows.
+    pub(crate) fn reading_routines(&self) -> Vec<&str> {
+        let is_source = |word: &str| {
+            word == "execute"
+                || self.tables.contains_key(word)
+                || self.views.contains_key(word)
+                || self.routines.contains_key(word)
+        };
+        let may_read = |routine: &Routine| {
+            let body = routine.body.to_lowercase();
+            routine.foreign_language.is_some()
+                || body.split(|letter: char| !letter.is_alphanumeric() && letter != '_').any(is_source)
+        };
+        let functions = self.not_followed.iter().filter_map(|item| item.strip_prefix("function "));
+        functions.filter(|name| self.routines_named(name).any(may_read)).collect()
+    }
+
     /// `rest` follows the name. Without `OR REPLACE`, a second definition is for another database.
     pub(super) fn create_trigger(
         &mut self,

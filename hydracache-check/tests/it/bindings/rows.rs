@@ -135,6 +135,12 @@ fn a_dropped_unique_key_no_longer_finds_one_row() {
         ("UNNAMED; alter index posts_author_idx rename to one; drop index if exists one", "page"),
         ("INLINE; drop index author on topics", "all"),
         ("INLINE; drop index author on posts", "page"),
+        ("INLINE; drop index author_and_topic on posts", "all"),
+        ("INLINE; alter index posts_author_key rename to one; alter table posts drop constraint one", "page"),
+        (
+            "INLINE; alter table posts rename constraint author_check to one, drop constraint posts_author_key",
+            "page",
+        ),
         ("INLINE; alter table posts rename constraint posts_author_key to one", "all"),
         (
             "INLINE; alter table posts rename constraint posts_author_key to one; alter table posts drop constraint one",

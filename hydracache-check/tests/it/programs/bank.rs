@@ -92,7 +92,7 @@ mod right {
 
     #[invalidates(tags = ["balance:{owner}"])]
     fn changed(owner: i64, mut account: Account) {
-        account.cents = owner;
+        account.cents += owner;
         query(PAY).bind(account.id).bind(account.cents).execute();
     }
 

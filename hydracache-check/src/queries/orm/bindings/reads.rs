@@ -6,6 +6,7 @@ use super::chains::{Chain, Link};
 use super::conditions::{Terms, columns_of, terms_of};
 use super::{Given, Prover, refused};
 use crate::queries::bindings::Bindings;
+use crate::queries::effects::{Names, overlap};
 use crate::queries::orm::catalog::Library;
 use crate::queries::orm::findings::{Findings, Query};
 use crate::queries::orm::value::{Column, TableId, Value};
@@ -193,10 +194,16 @@ impl<'a> Prover<'a> {
 
     /// Whether the column exists, and neither the ORM nor the database changes its values.
     pub(super) fn is_plain(&self, table: TableId, column: &str) -> bool {
-        let table = &self.catalog.tables[table];
-        self.schema.has_column(&table.name, column)
-            && !table.cast_columns.contains(column)
-            && !self.schema.computed_columns.contains(column)
+        let declared = &self.catalog.tables[table];
+        self.schema.has_column(&declared.name, column)
+            && !declared.cast_columns.contains(column)
+            && !self.is_computed(table, column)
+    }
+
+    pub(super) fn is_computed(&self, table: TableId, column: &str) -> bool {
+        let computed = &self.schema.computed_columns;
+        let is_key = self.catalog.tables[table].key.iter().any(|key| key == column);
+        computed.contains(column) || (!is_key && overlap(computed, &Names::from([column.to_owned()])))
     }
 }
 

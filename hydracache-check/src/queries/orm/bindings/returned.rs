@@ -4,12 +4,12 @@ use std::collections::BTreeSet;
 
 use syn::{Expr, ExprMethodCall};
 
-use super::Prover;
 use super::chains::Link;
 use super::conditions::{Terms, columns_of};
 use super::reads::Clause;
+use super::{Prover, Seen};
 use crate::queries::bindings::{self, Binding, Bindings, Type};
-use crate::queries::effects::{ALL, Names, ReturnedRows, overlap};
+use crate::queries::effects::{ALL, Names, ReturnedRows};
 use crate::queries::orm::catalog::{Library, attributes};
 use crate::queries::orm::findings::{Findings, Query};
 use crate::queries::orm::value::{QueryId, TableId, Value};
@@ -78,7 +78,8 @@ impl<'a> Prover<'a> {
         }
         let deciding: Vec<_> = query.parts.iter().map(|part| findings.deciding(part, is_page)).collect();
         // Any update may change a computed column, and thus bring a row into the result.
-        if deciding.iter().any(|columns| overlap(columns, &self.schema.computed_columns)) {
+        let mut parts = query.parts.iter().zip(&deciding);
+        if parts.any(|(part, columns)| columns.iter().any(|column| self.is_computed(part.table, column))) {
             return None;
         }
         for ((part, columns), deciding) in findings.queries[id].parts.iter_mut().zip(columns).zip(deciding) {
@@ -101,10 +102,20 @@ impl<'a> Prover<'a> {
 
     /// A function of the schema may read any column.
     fn may_call_routine(&self) -> bool {
-        self.trace.all().any(|call| match &call.receiver {
-            Value::Foreign(owner) => owner == "Func" && call.name == "cust",
-            _ => self.schema.routines_named(&call.name).next().is_some(),
-        })
+        let reading = self.schema.reading_routines();
+        let may_read = |call: &Seen| match (&call.receiver, &*call.name, &call.arguments[..]) {
+            (Value::Foreign(_), "cust", [Value::Text(name)]) => {
+                reading.iter().any(|own| name.to_lowercase().ends_with(own))
+            }
+            (Value::Foreign(_), "cust", _) => true,
+            (_, name, _) if self.schema.routines_named(name).next().is_some() => reading.contains(&name),
+            (_, "coalesce" | "length" | "lower" | "not" | "upper", _) => false,
+            // Diesel's `sql_name` gives a function another name in Rust.
+            (receiver, _, arguments) => {
+                *receiver == Value::Unknown && arguments.iter().any(Value::has_columns)
+            }
+        };
+        !reading.is_empty() && self.trace.all().any(may_read)
     }
 
     pub(super) fn finds_one_row(&self, table: TableId, terms: &Terms<'a>) -> bool {

@@ -15,7 +15,8 @@ const SCHEMA: &str = "
         editor int,
         rank int default 1
     );
-    create function can_see(post int) returns bool as $$ select true $$ language sql;";
+    create function can_see(post int) returns bool as $$ select count(*) > 0 from topics $$ language sql;
+    create function twice(code int) returns int as $$ select 2 * code $$ language sql;";
 
 /// The facts about `f` that begin with one of these words.
 fn facts(code: &str, words: &[&str]) -> String {

@@ -42,6 +42,11 @@ fn a_plain_query_of_diesel_returns_its_rows() {
         ("Result<Vec<ByHand>> { OF_TOPIC.load(c) }", ""),
         ("Result<Vec<Post>> { posts::table.load(c) }", ""),
         ("Result<Vec<Post>> { OF_TOPIC.filter(can_see(posts::id)).load(c) }", ""),
+        ("Result<Vec<Post>> { OF_TOPIC.filter(another_name(posts::id)).load(c) }", ""),
+        (
+            "Result<Vec<Post>> { OF_TOPIC.filter(twice(posts::code).gt(1)).load(c) }",
+            "returns all of posts:result.*.id by code+topic_id",
+        ),
         ("Result<Vec<Post>> { OF_TOPIC.distinct_on(posts::rank).load(c) }", ""),
         ("Result<Vec<(i64, i64)>> { OF_TOPIC.select((posts::id, count_star())).load(c) }", ""),
         (
@@ -118,6 +123,15 @@ fn a_column_that_a_migration_computes_may_not_decide() {
         ),
         (r#"integer(Column::Code).extra("ON UPDATE now()")"#, ""),
         (r#"ColumnDef::new(Column::Code).integer().generated(Expr::cust("rank"), true)"#, ""),
+        (
+            r#"integer(Column::Code).extra("GENERATED ALWAYS AS IDENTITY")"#,
+            "returns page of posts:result.*.id by code+topic_id",
+        ),
+        (
+            r#"integer(Column::Code).extra(format!("default {x}"))"#,
+            "returns page of posts:result.*.id by code+topic_id",
+        ),
+        (r#"integer(Column::Code).extra("as(length(preferences))")"#, ""),
         ("column.extra(options)", ""),
     ];
     assert_cases(&cases, |column| {

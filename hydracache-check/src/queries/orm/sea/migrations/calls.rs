@@ -79,7 +79,7 @@ impl Walk<'_> {
         if hides_key(&receiver, &name, &arguments) {
             self.doubt(place);
         }
-        if computes_column(&name, &arguments) {
+        if computes_column(call, &arguments) {
             let column = self.column_of(&call.receiver).unwrap_or_else(|| ALL.to_owned());
             self.history.computed_columns.insert(column);
         }
@@ -167,16 +167,17 @@ impl Walk<'_> {
 }
 
 /// Whether the call may let the database assign a column in each update.
-fn computes_column(method: &str, arguments: &[Term]) -> bool {
-    match (method, arguments) {
-        ("extra" | "custom", [Term::Name(sql)]) => {
-            let sql = sql.to_lowercase();
-            let mut words = sql.split(|letter: char| !letter.is_alphabetic());
-            words.any(|word| word == "as" || word == "update") && !sql.contains("references")
-        }
-        ("generated", [_, _]) | ("extra", [_]) => true,
-        _ => false,
-    }
+fn computes_column(call: &syn::ExprMethodCall, arguments: &[Term]) -> bool {
+    let sql = match (&*name_of(&call.method), arguments, call.args.first()) {
+        ("extra" | "custom", [Term::Name(sql)], _) => sql.to_lowercase(),
+        ("extra", [_], Some(Expr::Macro(format))) => format.mac.tokens.to_string().to_lowercase(),
+        ("generated", [_, _], _) | ("extra", [_], _) => return true,
+        _ => return false,
+    };
+    let sql = sql.replace('(', " ( ").replace('"', " ");
+    let words: Vec<_> = sql.split_whitespace().collect();
+    let has = |pair: [&str; 2]| words.windows(2).any(|own| own == pair);
+    has(["as", "("]) || (has(["on", "update"]) && !words.contains(&"references"))
 }
 
 /// Whether the call gives an action to a key that the walk cannot see.
