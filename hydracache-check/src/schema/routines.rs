@@ -47,6 +47,8 @@ pub(crate) struct Routine {
     pub(crate) foreign_language: Option<String>,
     /// PostgreSQL does not let a `STABLE` or `IMMUTABLE` function write.
     pub(crate) may_write: bool,
+    /// Whether a query can use its result.
+    has_value: bool,
     pub(crate) place: Place,
 }
 
@@ -68,8 +70,9 @@ impl Schema {
             routine.foreign_language.is_some()
                 || body.split(|letter: char| !letter.is_alphanumeric() && letter != '_').any(is_source)
         };
-        let functions = self.not_followed.iter().filter_map(|item| item.strip_prefix("function "));
-        functions.filter(|name| self.routines_named(name).any(may_read)).collect()
+        let is_reading = |routine: &Routine| routine.has_value && may_read(routine);
+        let reading = self.routines.iter().filter(|(_, overloads)| overloads.iter().any(is_reading));
+        reading.map(|(name, _)| &**name).collect()
     }
 
     /// `rest` follows the name. Without `OR REPLACE`, a second definition is for another database.
@@ -142,6 +145,8 @@ impl Schema {
             },
             foreign_language: language.filter(|language| !matches!(&**language, "sql" | "plpgsql")),
             may_write: quoted.is_none() || !rest.iter().any(|word| matches!(*word, "stable" | "immutable")),
+            has_value: kind == "function"
+                && !matches!(after(rest, &["returns"]), Some(["trigger" | "void", ..])),
             place: statement.place.clone(),
         };
         let overloads = self.routines.entry(name.to_owned()).or_default();

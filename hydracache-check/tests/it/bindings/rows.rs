@@ -148,6 +148,8 @@ fn a_dropped_unique_key_no_longer_finds_one_row() {
         ),
         ("alter table posts add unique key one (author); drop index one on posts", "page"),
         ("alter table posts add unique key one (author); alter table posts drop index one", "page"),
+        ("UNNAMED; alter index posts_author_idx rename to old; UNNAMED; drop index old", "all"),
+        ("INLINE; alter table posts rename constraint posts_author_fkey to one, drop constraint one", "all"),
         ("RENAMED", "all"),
         ("RENAMED; alter table posts drop constraint posts_old_key", "page"),
     ];

@@ -1,7 +1,7 @@
 //! Where a function's result has the rows of a query, or the row of a write.
 
 use super::{diesel, facts, sea_orm};
-use crate::project::assert_cases;
+use crate::project::{Project, assert_cases};
 
 /// `function` is a return type and a body.
 fn with_diesel(function: &str) -> String {
@@ -127,11 +127,8 @@ fn a_column_that_a_migration_computes_may_not_decide() {
             r#"integer(Column::Code).extra("GENERATED ALWAYS AS IDENTITY")"#,
             "returns page of posts:result.*.id by code+topic_id",
         ),
-        (
-            r#"integer(Column::Code).extra(format!("default {x}"))"#,
-            "returns page of posts:result.*.id by code+topic_id",
-        ),
         (r#"integer(Column::Code).extra("as(length(preferences))")"#, ""),
+        (r#"integer(Column::Code).extra(format!("{ON_UPDATE}"))"#, ""),
         ("column.extra(options)", ""),
     ];
     assert_cases(&cases, |column| {
@@ -183,4 +180,33 @@ fn a_write_of_sea_orm_returns_its_only_row() {
         ),
     ];
     assert_cases(&cases, |function| with_sea_orm(&function.replace("NEW", "topic::ActiveModel::new()")));
+}
+
+#[test]
+fn only_a_function_whose_value_depends_on_rows_rules_out_their_tags() {
+    let cases = [
+        (
+            "manage(t regclass) returns void as $$ begin execute format('', t); end $$ language plpgsql",
+            "true",
+        ),
+        (
+            "old(t int) returns int as $$ select 1 from topics $$ language sql; alter function old rename to shown",
+            "false",
+        ),
+    ];
+    assert_cases(&cases, |function| {
+        let code = format!(
+            "{} fn f() -> Result<Vec<Post>> {{ posts::table.filter(shown(posts::code)).load(c) }}",
+            diesel::TYPES
+        );
+        let project = Project::of(&[("1.sql", &format!("create function {function}")), ("lib.rs", &code)]);
+        project
+            .alone()
+            .bindings()
+            .get("f")
+            .into_iter()
+            .flatten()
+            .any(|fact| fact.starts_with("returns"))
+            .to_string()
+    });
 }

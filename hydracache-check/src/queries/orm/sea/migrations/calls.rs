@@ -79,10 +79,7 @@ impl Walk<'_> {
         if hides_key(&receiver, &name, &arguments) {
             self.doubt(place);
         }
-        if computes_column(call, &arguments) {
-            let column = self.column_of(&call.receiver).unwrap_or_else(|| ALL.to_owned());
-            self.history.computed_columns.insert(column);
-        }
+        self.note_computed_column(call, &name, &arguments);
         match receiver {
             Term::Builder(id) => self.build(id, name, arguments),
             Term::Relation => Term::Relation,
@@ -94,6 +91,20 @@ impl Walk<'_> {
                 }
             }
             _ => self.hand_over(&arguments),
+        }
+    }
+
+    fn note_computed_column(&mut self, call: &syn::ExprMethodCall, method: &str, arguments: &[Term]) {
+        let is_certain = match (method, arguments) {
+            ("extra" | "custom", [Term::Name(sql)]) if computes_column(sql) => true,
+            ("generated", [_, _]) => true,
+            ("extra", [Term::Unknown]) => false,
+            _ => return,
+        };
+        let column = self.column_of(&call.receiver).unwrap_or_else(|| ALL.to_owned());
+        // For a key, such an unknown text is the default, as with `nextval`.
+        if is_certain || !self.catalog.tables.iter().any(|table| table.key.contains(&column)) {
+            self.history.computed_columns.insert(column);
         }
     }
 
@@ -166,15 +177,9 @@ impl Walk<'_> {
     }
 }
 
-/// Whether the call may let the database assign a column in each update.
-fn computes_column(call: &syn::ExprMethodCall, arguments: &[Term]) -> bool {
-    let sql = match (&*name_of(&call.method), arguments, call.args.first()) {
-        ("extra" | "custom", [Term::Name(sql)], _) => sql.to_lowercase(),
-        ("extra", [_], Some(Expr::Macro(format))) => format.mac.tokens.to_string().to_lowercase(),
-        ("generated", [_, _], _) | ("extra", [_], _) => return true,
-        _ => return false,
-    };
-    let sql = sql.replace('(', " ( ").replace('"', " ");
+/// Whether these options of a column let the database assign it in each update.
+fn computes_column(sql: &str) -> bool {
+    let sql = sql.to_lowercase().replace('(', " ( ");
     let words: Vec<_> = sql.split_whitespace().collect();
     let has = |pair: [&str; 2]| words.windows(2).any(|own| own == pair);
     has(["as", "("]) || (has(["on", "update"]) && !words.contains(&"references"))
