@@ -43,7 +43,7 @@ pub fn reads(&Database(db): &Database) -> Vec<Call> {
         for topic in TOPICS => list(db, topic), filtered(db, topic), first(db, topic), joined(db, topic), count(db, topic);
         for topic in [21, 22] =>
             cursor(db, topic), also_related(db, topic), another_id(db, topic), room(db, topic), stars(db, topic),
-            caller_of_stars(db, topic), is_in(db, vec![topic, 23]), any(db, topic), either(db, topic), negated(db, topic),
+            caller_of_stars(db, topic), is_in(db, vec![topic, 23]), is_in_pair(db, topic), any(db, topic), either(db, topic), negated(db, topic),
             filter_in_a_branch(db, topic), applied_if(db, topic, None);
         for topic in [21] => whole_table(db), grouped(db, topic), anti_join(db, topic), subquery(db, topic), self_join(db, topic);
         for (topic, number) in PAGES => page(db, topic, number as u64), paginated(db, topic, number as u64);

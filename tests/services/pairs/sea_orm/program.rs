@@ -194,6 +194,8 @@ pub async fn caller_of_stars(db: &Db, topic: i64) -> Option<Vec<Stars>> { stars(
 #[cached(skip(db))]
 pub async fn is_in(db: &Db, topics: Vec<i64>) -> Result<Vec<post::Model>, DbErr> { post::Entity::find().filter(post::Column::TopicId.is_in(topics)).all(db).await }
 #[cached(skip(db))]
+pub async fn is_in_pair(db: &Db, topic: i64) -> Result<Vec<post::Model>, DbErr> { post::Entity::find().filter(post::Column::TopicId.is_in([topic, 23])).all(db).await }
+#[cached(skip(db))]
 pub async fn any(db: &Db, topic: i64) -> Result<Vec<post::Model>, DbErr> {
     post::Entity::find().filter(Condition::any().add(post::Column::TopicId.eq(topic)).add(post::Column::Score.gt(6))).all(db).await
 }
