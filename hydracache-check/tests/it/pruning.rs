@@ -162,6 +162,20 @@ fn a_tag_with_a_former_name_fails_no_right_program() {
 }
 
 #[test]
+fn a_tag_is_by_hand_if_its_column_came_after_its_table_was_renamed() {
+    let edits = [
+        ("const SCHEMA: &str =", "#[cfg(test)] const SCHEMA: &str ="),
+        (" from letters", " from mails"),
+        ("update letters", "update mails"),
+    ];
+    let migration = "create table letters (id integer primary key, subject text, opened integer);
+        alter table letters rename to mails; alter table mails add tray integer";
+    let copy = copy(&edits, &[("1.sql", migration)]);
+    copy.prune().unwrap_err();
+    assert_eq!(attributes(&copy)[1], r#"#[cached(tags = ["letters.tray"])]"#);
+}
+
+#[test]
 fn an_old_name_counts_as_the_new_one() {
     let renames = [
         (
