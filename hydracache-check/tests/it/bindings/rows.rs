@@ -126,6 +126,7 @@ fn a_write_of_one_row_has_the_columns_that_it_returns() {
 #[test]
 fn a_dropped_unique_key_no_longer_finds_one_row() {
     let unnamed = "create unique index on posts (author)";
+    let named = "create unique index if not exists one on posts (author)";
     let inline = "alter table posts add unique (author)";
     let renamed = "alter table posts add old int unique; alter table posts drop author; alter table posts rename old to author";
     let cases = [
@@ -150,12 +151,14 @@ fn a_dropped_unique_key_no_longer_finds_one_row() {
         ("alter table posts add unique key one (author); alter table posts drop index one", "page"),
         ("UNNAMED; alter index posts_author_idx rename to old; UNNAMED; drop index old", "all"),
         ("INLINE; alter table posts rename constraint posts_author_fkey to one, drop constraint one", "all"),
+        ("NAMED; NAMED; alter index one rename to two; drop index two", "page"),
         ("RENAMED", "all"),
         ("RENAMED; alter table posts drop constraint posts_old_key", "page"),
     ];
     let code = r#"async fn f(db: Db) -> Result<Post> { query_as("select * from posts where author = 1").fetch_one(db).await }"#;
     assert_cases(&cases, |sql| {
         let sql = sql.replace("UNNAMED", unnamed).replace("INLINE", inline).replace("RENAMED", renamed);
+        let sql = sql.replace("NAMED", named);
         let facts = all_facts(&sql, &format!("{PRELUDE} {code}")).join(" ");
         facts.split(' ').nth(1).unwrap_or_default().to_owned()
     });

@@ -201,9 +201,10 @@ impl<'a> Prover<'a> {
     }
 
     pub(super) fn is_computed(&self, table: TableId, column: &str) -> bool {
-        let computed = &self.schema.computed_columns;
+        // An unknown option of a key is its default, as with `nextval`.
         let is_key = self.catalog.tables[table].key.iter().any(|key| key == column);
-        computed.contains(column) || (!is_key && overlap(computed, &Names::from([column.to_owned()])))
+        self.schema.computed_columns.contains(column)
+            || (!is_key && overlap(&self.schema.maybe_computed_columns, &Names::from([column.to_owned()])))
     }
 }
 

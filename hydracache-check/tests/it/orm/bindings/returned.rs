@@ -129,6 +129,16 @@ fn a_column_that_a_migration_computes_may_not_decide() {
         ),
         (r#"integer(Column::Code).extra("as(length(preferences))")"#, ""),
         (r#"integer(Column::Code).extra(format!("{ON_UPDATE}"))"#, ""),
+        (r#"integer(Column::Code).extra(format!("default 1 {ON_UPDATE}"))"#, ""),
+        (
+            r#"column.extra(format!("DEFAULT {}", first))"#,
+            "returns page of posts:result.*.id by code+topic_id",
+        ),
+        (
+            r#"integer(Column::Code).extra(format!("CHECK (code < {MAX})"))"#,
+            "returns page of posts:result.*.id by code+topic_id",
+        ),
+        (r#"integer(Column::Code).extra(format!("DEFAULT now() ON UPDATE now({DIGITS})"))"#, ""),
         ("column.extra(options)", ""),
     ];
     assert_cases(&cases, |column| {
@@ -137,6 +147,23 @@ fn a_column_that_a_migration_computes_may_not_decide() {
             impl MigrationTrait for First {{ async fn up(&self) {{ Table::create().table(Post).col({column}); }} }}"
         ))
     });
+}
+
+#[test]
+fn an_unknown_option_is_a_default_only_in_the_table_whose_key_the_column_is() {
+    let migration = r#"
+        mod version {
+            #[derive(DeriveEntityModel)] #[sea_orm(table_name = "versions")]
+            pub struct Model { #[sea_orm(primary_key)] pub code: i64 }
+        }
+        impl MigrationTrait for First {
+            async fn up(&self) { Table::create().table(Post).col(integer(Column::Code).extra(options)); }
+        }"#;
+    let cases = [
+        ("Post::find().filter(Column::Code.eq(a))", ""),
+        ("version::Entity::find_by_id(a)", "reads versions.code:a"),
+    ];
+    assert_cases(&cases, |query| super::proved(&sea_orm::program(migration, &format!("{query}.count(db)"))));
 }
 
 const TOPIC: &str = "returns topics.forum:result.forum, returns topics.id:result.id";

@@ -29,7 +29,7 @@ pub(super) const TYPES: &str = r#"
         }
     }"#;
 
-fn program(items: &str, body: &str) -> String {
+pub(super) fn program(items: &str, body: &str) -> String {
     format!(
         "{TYPES} {items} async fn f(a: i64, b: i64, all: Vec<i64>, row: post::Model, topic: &topic::Model,
             given: ActiveModel, db: &DatabaseConnection) {{ {body}.await; }}"

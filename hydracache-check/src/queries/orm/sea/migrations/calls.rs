@@ -98,14 +98,13 @@ impl Walk<'_> {
         let is_certain = match (method, arguments) {
             ("extra" | "custom", [Term::Name(sql)]) if computes_column(sql) => true,
             ("generated", [_, _]) => true,
-            ("extra", [Term::Unknown]) => false,
+            ("extra", [Term::Unknown]) if !formats_one_option(&call.args[0]) => false,
             _ => return,
         };
-        let column = self.column_of(&call.receiver).unwrap_or_else(|| ALL.to_owned());
-        // For a key, such an unknown text is the default, as with `nextval`.
-        if is_certain || !self.catalog.tables.iter().any(|table| table.key.contains(&column)) {
-            self.history.computed_columns.insert(column);
-        }
+        match self.column_of(&call.receiver) {
+            Some(column) if is_certain => self.history.computed_columns.insert(column),
+            column => self.history.maybe_computed_columns.insert(column.unwrap_or_else(|| ALL.to_owned())),
+        };
     }
 
     /// For a chain that begins with `ColumnDef::new(name)`, or with a shorthand such as `timestamp(name)`.
@@ -174,6 +173,20 @@ impl Walk<'_> {
             what: "this foreign key is not understood. Its tables, columns and actions must be constants"
                 .to_owned(),
         });
+    }
+}
+
+/// Whether it is a `format!` whose placeholders only fill in a default, a check or a comment.
+fn formats_one_option(argument: &Expr) -> bool {
+    let Expr::Macro(call) = argument else { return false };
+    let Some(template) = call.mac.tokens.clone().into_iter().next() else { return false };
+    let Ok(template) = syn::parse2::<syn::LitStr>(template.into()) else { return false };
+    let sql = template.value().to_lowercase().replace('(', " (");
+    let words: Vec<_> = sql.split_whitespace().collect();
+    match words[..] {
+        ["default" | "comment", _] => true,
+        ["default" | "check", ..] => sql.ends_with(')') && !computes_column(&sql),
+        _ => false,
     }
 }
 

@@ -110,6 +110,7 @@ fn merge(history: History, schema: &mut Schema) {
         known.references.extend(table.references.into_iter().filter(has_action));
     }
     schema.computed_columns = history.computed_columns;
+    schema.maybe_computed_columns = history.maybe_computed_columns;
     schema.unreadable.extend(history.unreadable);
 }
 

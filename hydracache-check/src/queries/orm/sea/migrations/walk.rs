@@ -27,6 +27,7 @@ pub(super) struct History {
     /// The table and the name of each key that a builder drops.
     pub(super) dropped_keys: Vec<(String, String)>,
     pub(super) computed_columns: Names,
+    pub(super) maybe_computed_columns: Names,
     pub(super) unreadable: Vec<Unreadable>,
 }
 
