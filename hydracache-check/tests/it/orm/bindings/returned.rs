@@ -128,18 +128,6 @@ fn a_column_that_a_migration_computes_may_not_decide() {
             "returns page of posts:result.*.id by code+topic_id",
         ),
         (r#"integer(Column::Code).extra("as(length(preferences))")"#, ""),
-        (r#"integer(Column::Code).extra(format!("{ON_UPDATE}"))"#, ""),
-        (r#"integer(Column::Code).extra(format!("default 1 {ON_UPDATE}"))"#, ""),
-        (
-            r#"column.extra(format!("DEFAULT {}", first))"#,
-            "returns page of posts:result.*.id by code+topic_id",
-        ),
-        (
-            r#"integer(Column::Code).extra(format!("CHECK (code < {MAX})"))"#,
-            "returns page of posts:result.*.id by code+topic_id",
-        ),
-        (r#"integer(Column::Code).extra(format!("DEFAULT now() ON UPDATE now({DIGITS})"))"#, ""),
-        ("column.extra(options)", ""),
     ];
     assert_cases(&cases, |column| {
         with_sea_orm(&format!(
@@ -150,8 +138,30 @@ fn a_column_that_a_migration_computes_may_not_decide() {
 }
 
 #[test]
+fn an_unknown_option_computes_its_column_if_any_string_could() {
+    let cases = [
+        ("DEFAULT {first} NOT NULL", "reads code:a"),
+        ("with newest as (select 1) select * from newest", "reads code:a"),
+        (" ON UPDATE CURRENT_TIMESTAMP", ""),
+        ("GENERATED ALWAYS AS {sum} STORED", ""),
+    ];
+    for column in ["integer(Column::Code)", "column"] {
+        assert_cases(&cases, |text| {
+            let migration = format!(
+                r#"const TEXT: &str = "{text}";
+                impl MigrationTrait for First {{
+                    async fn up(&self) {{ Table::create().table(Post).col({column}.extra(format!("DEFAULT 1{{TEXT}}"))); }}
+                }}"#
+            );
+            super::proved(&sea_orm::program(&migration, "Post::find().filter(Column::Code.eq(a)).count(db)"))
+        });
+    }
+}
+
+#[test]
 fn an_unknown_option_is_a_default_only_in_the_table_whose_key_the_column_is() {
     let migration = r#"
+        const ON_UPDATE: &str = "ON UPDATE now()";
         mod version {
             #[derive(DeriveEntityModel)] #[sea_orm(table_name = "versions")]
             pub struct Model { #[sea_orm(primary_key)] pub code: i64 }

@@ -7,7 +7,7 @@ use super::terms::Term;
 use super::walk::Walk;
 use crate::queries::effects::ALL;
 use crate::queries::orm::catalog::Scope;
-use crate::source::{FileId, FunctionId, Unreadable, line_of, name_of, words};
+use crate::source::{FileId, FunctionId, Source, Unreadable, line_of, name_of, read_text, strings_in, words};
 
 /// The methods whose result stands for the same name or list as their receiver.
 const KEEPING: [&str; 12] = [
@@ -98,13 +98,17 @@ impl Walk<'_> {
         let is_certain = match (method, arguments) {
             ("extra" | "custom", [Term::Name(sql)]) if computes_column(sql) => true,
             ("generated", [_, _]) => true,
-            ("extra", [Term::Unknown]) if !formats_one_option(&call.args[0]) => false,
+            ("extra", [Term::Unknown]) if self.may_compute_columns() => false,
             _ => return,
         };
         match self.column_of(&call.receiver) {
             Some(column) if is_certain => self.history.computed_columns.insert(column),
             column => self.history.maybe_computed_columns.insert(column.unwrap_or_else(|| ALL.to_owned())),
         };
+    }
+
+    fn may_compute_columns(&self) -> bool {
+        *self.has_computing_string.get_or_init(|| has_computing_string(self.catalog.source))
     }
 
     /// For a chain that begins with `ColumnDef::new(name)`, or with a shorthand such as `timestamp(name)`.
@@ -176,18 +180,14 @@ impl Walk<'_> {
     }
 }
 
-/// Whether it is a `format!` whose placeholders only fill in a default, a check or a comment.
-fn formats_one_option(argument: &Expr) -> bool {
-    let Expr::Macro(call) = argument else { return false };
-    let Some(template) = call.mac.tokens.clone().into_iter().next() else { return false };
-    let Ok(template) = syn::parse2::<syn::LitStr>(template.into()) else { return false };
-    let sql = template.value().to_lowercase().replace('(', " (");
-    let words: Vec<_> = sql.split_whitespace().collect();
-    match words[..] {
-        ["default" | "comment", _] => true,
-        ["default" | "check", ..] => sql.ends_with(')') && !computes_column(&sql),
-        _ => false,
-    }
+/// Whether any string of the program could make an unknown option compute its column.
+fn has_computing_string(source: &Source) -> bool {
+    source.files.iter().any(|file| {
+        let Ok(Ok(tokens)) = read_text(&file.path).map(|text| text.parse()) else { return true };
+        let mut strings = strings_in(tokens).into_iter().map(|literal| literal.value().to_lowercase());
+        // A view or a `WITH` has `as (` too, but a column cannot have a query.
+        strings.any(|sql| computes_column(&sql) && !sql.contains("select"))
+    })
 }
 
 /// Whether these options of a column let the database assign it in each update.
@@ -195,7 +195,9 @@ fn computes_column(sql: &str) -> bool {
     let sql = sql.to_lowercase().replace('(', " ( ");
     let words: Vec<_> = sql.split_whitespace().collect();
     let has = |pair: [&str; 2]| words.windows(2).any(|own| own == pair);
-    has(["as", "("]) || (has(["on", "update"]) && !words.contains(&"references"))
+    has(["as", "("])
+        || (has(["always", "as"]) && !words.contains(&"identity"))
+        || (has(["on", "update"]) && !words.contains(&"references"))
 }
 
 /// Whether the call gives an action to a key that the walk cannot see.

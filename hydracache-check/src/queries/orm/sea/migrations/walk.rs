@@ -3,6 +3,7 @@
 //! Unlike the walk of a query, it enters each helper with its arguments. Migrations often build their keys in
 //! a helper or a loop, and a later statement may undo an earlier one.
 
+use std::cell::OnceCell;
 use std::collections::HashSet;
 use std::mem;
 
@@ -36,6 +37,7 @@ pub(super) struct Walk<'a> {
     pub(super) visited: HashSet<FunctionId>,
     pub(super) catalog: &'a Catalog<'a>,
     pub(super) builders: Vec<Builder>,
+    pub(super) has_computing_string: OnceCell<bool>,
     /// The running function comes last.
     stack: Vec<&'a Function>,
     pub(super) variables: Vec<(String, Term)>,
@@ -55,6 +57,7 @@ impl<'a> Walk<'a> {
             visited: HashSet::new(),
             catalog,
             builders: Vec::new(),
+            has_computing_string: OnceCell::new(),
             stack: Vec::new(),
             variables: Vec::new(),
             calls: 0,
