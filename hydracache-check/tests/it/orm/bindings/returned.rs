@@ -128,6 +128,10 @@ fn a_column_that_a_migration_computes_may_not_decide() {
             "returns page of posts:result.*.id by code+topic_id",
         ),
         (r#"integer(Column::Code).extra("as(length(preferences))")"#, ""),
+        (
+            r#"integer(Column::Rank).extra("ON UPDATE now()")).extra(format!("PARTITION BY {key}")"#,
+            "returns page of posts:result.*.id by code+topic_id",
+        ),
     ];
     assert_cases(&cases, |column| {
         with_sea_orm(&format!(
@@ -142,13 +146,19 @@ fn an_unknown_option_computes_its_column_if_any_string_could() {
     let cases = [
         ("DEFAULT {first} NOT NULL", "reads code:a"),
         ("with newest as (select 1) select * from newest", "reads code:a"),
+        ("alter table topics add total int generated always as (a + b) stored", "reads code:a"),
+        ("id bigint generated always as identity, total int", "reads code:a"),
+        ("references topics on update cascade", "reads code:a"),
+        ("error on update of {post}", "reads code:a"),
         (" ON UPDATE CURRENT_TIMESTAMP", ""),
+        ("AS (selected * {N})", ""),
         ("GENERATED ALWAYS AS {sum} STORED", ""),
     ];
     for column in ["integer(Column::Code)", "column"] {
         assert_cases(&cases, |text| {
             let migration = format!(
-                r#"const TEXT: &str = "{text}";
+                r#"/// The size as (width, height).
+                const TEXT: &str = "{text}";
                 impl MigrationTrait for First {{
                     async fn up(&self) {{ Table::create().table(Post).col({column}.extra(format!("DEFAULT 1{{TEXT}}"))); }}
                 }}"#

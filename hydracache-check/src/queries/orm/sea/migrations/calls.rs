@@ -3,11 +3,12 @@
 use syn::Expr;
 
 use super::builders::{Builder, Kind, Step};
+use super::column_options::{computes_column, has_computing_string};
 use super::terms::Term;
 use super::walk::Walk;
 use crate::queries::effects::ALL;
 use crate::queries::orm::catalog::Scope;
-use crate::source::{FileId, FunctionId, Source, Unreadable, line_of, name_of, read_text, strings_in, words};
+use crate::source::{FileId, FunctionId, Unreadable, line_of, name_of, words};
 
 /// The methods whose result stands for the same name or list as their receiver.
 const KEEPING: [&str; 12] = [
@@ -79,7 +80,10 @@ impl Walk<'_> {
         if hides_key(&receiver, &name, &arguments) {
             self.doubt(place);
         }
-        self.note_computed_column(call, &name, &arguments);
+        // A table has an `extra` too.
+        if !matches!(receiver, Term::Builder(_)) {
+            self.note_computed_column(call, &name, &arguments);
+        }
         match receiver {
             Term::Builder(id) => self.build(id, name, arguments),
             Term::Relation => Term::Relation,
@@ -178,26 +182,6 @@ impl Walk<'_> {
                 .to_owned(),
         });
     }
-}
-
-/// Whether any string of the program could make an unknown option compute its column.
-fn has_computing_string(source: &Source) -> bool {
-    source.files.iter().any(|file| {
-        let Ok(Ok(tokens)) = read_text(&file.path).map(|text| text.parse()) else { return true };
-        let mut strings = strings_in(tokens).into_iter().map(|literal| literal.value().to_lowercase());
-        // A view or a `WITH` has `as (` too, but a column cannot have a query.
-        strings.any(|sql| computes_column(&sql) && !sql.contains("select"))
-    })
-}
-
-/// Whether these options of a column let the database assign it in each update.
-fn computes_column(sql: &str) -> bool {
-    let sql = sql.to_lowercase().replace('(', " ( ");
-    let words: Vec<_> = sql.split_whitespace().collect();
-    let has = |pair: [&str; 2]| words.windows(2).any(|own| own == pair);
-    has(["as", "("])
-        || (has(["always", "as"]) && !words.contains(&"identity"))
-        || (has(["on", "update"]) && !words.contains(&"references"))
 }
 
 /// Whether the call gives an action to a key that the walk cannot see.

@@ -5,6 +5,7 @@
 
 mod builders;
 mod calls;
+mod column_options;
 mod terms;
 mod walk;
 
