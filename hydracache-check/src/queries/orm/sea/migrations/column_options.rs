@@ -9,13 +9,13 @@ const TIMES: [&str; 4] = ["current_timestamp", "now", "localtime", "{"];
 pub(super) fn computes_column(sql: &str) -> bool {
     let sql = sql.to_lowercase().replace('(', " ( ");
     let words: Vec<_> = sql.split_whitespace().collect();
-    // A statement or a query may have the same words.
-    if matches!(words[..], ["create" | "alter" | "with", ..]) {
+    // A whole statement may have the same words.
+    if matches!(words[..], ["create" | "alter", ..]) {
         return false;
     }
     (0..words.len()).any(|at| match words[at..] {
         ["as", "(", "select", ..] => false,
-        ["as", "(", ..] | ["on", "update"] => true,
+        ["as", "(", ..] | ["always", "as"] | ["on", "update"] => true,
         ["always", "as", value, ..] => !value.starts_with("identity"),
         ["on", "update", value, ..] => TIMES.iter().any(|time| value.starts_with(time)),
         _ => false,
