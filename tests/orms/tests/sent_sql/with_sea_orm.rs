@@ -20,7 +20,6 @@ const SURPLUS: &[&str] = &[
     // The function does not list the fields that are set.
     "edit: updates beds.*",
     "submit: updates beds.*",
-    "overwrite: updates beds.*",
     "store: updates beds.*",
     "zero: updates beds.*",
     "merge: updates beds.*",
