@@ -1,4 +1,4 @@
-//! Measures the CPU time of one miss of a list: without row tags, with tags from `result`, and with the derive.
+//! Measures the CPU time of a miss of a list: without row tags, with tags from `result`, and with the derive.
 //!
 //! With the URL of a Redis server as its argument, the cache also has that tier.
 
