@@ -152,6 +152,7 @@ fn an_unknown_option_computes_its_column_if_any_string_could() {
         ("error on update of {post}", "reads code:a"),
         (" ON UPDATE CURRENT_TIMESTAMP", ""),
         ("AS (selected * {N})", ""),
+        ("AS {sum} STORED", ""),
         ("WITH TIME ZONE GENERATED ALWAYS AS ", ""),
         ("GENERATED ALWAYS AS {sum} STORED", ""),
     ];

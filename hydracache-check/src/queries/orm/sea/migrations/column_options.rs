@@ -1,9 +1,7 @@
 //! Recognises the SQL that lets the database assign a column in each update.
 
+use crate::schema::CURRENT_TIME;
 use crate::source::{Source, read_text, strings_in};
-
-/// How the value after MySQL's `ON UPDATE` can begin, or a placeholder for that value.
-const TIMES: [&str; 4] = ["current_timestamp", "now", "localtime", "{"];
 
 /// `sql` is the text of a column's options.
 pub(super) fn computes_column(sql: &str) -> bool {
@@ -15,9 +13,14 @@ pub(super) fn computes_column(sql: &str) -> bool {
     }
     (0..words.len()).any(|at| match words[at..] {
         ["as", "(", "select", ..] => false,
-        ["as", "(", ..] | ["always", "as"] | ["on", "update"] => true,
+        ["as", "(", ..]
+        | ["as", _, "stored" | "virtual" | "persistent", ..]
+        | ["always", "as"]
+        | ["on", "update"] => true,
         ["always", "as", value, ..] => !value.starts_with("identity"),
-        ["on", "update", value, ..] => TIMES.iter().any(|time| value.starts_with(time)),
+        ["on", "update", value, ..] => {
+            value.starts_with('{') || CURRENT_TIME.iter().any(|time| value.starts_with(time))
+        }
         _ => false,
     })
 }
