@@ -226,6 +226,12 @@ impl Value {
         self.path[0] == RESULT
     }
 
+    /// Whether a read's key has it, or a struct around it whose path has at least `shortest` steps.
+    pub(crate) fn is_in_key(&self, key_template: &str, shortest: usize) -> bool {
+        let key = key_template.replace("r#", "");
+        (shortest..=self.path.len()).any(|end| key.contains(&format!("{{{}}}", self.path[..end].join("."))))
+    }
+
     pub(crate) fn is_in_list(&self) -> bool {
         self.path.iter().any(|step| step == ELEMENT)
     }

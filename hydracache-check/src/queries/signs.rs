@@ -1,4 +1,4 @@
-//! Recognizes clocks, random numbers and advisory locks, in SQL and in Rust.
+//! Recognizes clocks, random numbers, sequences and advisory locks, in SQL and in Rust.
 
 use crate::tokens::STRING;
 
@@ -56,6 +56,11 @@ pub(super) fn is_clock_in_code(path: &[String], is_called: bool) -> bool {
         "current_date" | "current_time" | "current_timestamp" | "random" | "thread_rng" => is_called,
         _ => matches!(owner, "fastrand" | "rand"),
     }
+}
+
+pub(super) fn advances_sequence(words: &[&str]) -> bool {
+    (0..words.len())
+        .any(|at| matches!(words[at..], ["nextval" | "setval", "(", ..] | ["next", "value", "for", ..]))
 }
 
 pub(super) fn takes_advisory_lock(words: &[&str]) -> bool {

@@ -1,59 +1,148 @@
-//! Words why the fix mode has given a read a coarse tag.
+//! Finds the reads with coarse tags, and words why they have them.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::join;
+use super::summary::counted;
 use crate::comparison::{Loss, Reason};
+use crate::edit::Plan;
 use crate::program::Program;
-use crate::source::FunctionId;
+use crate::source::{FunctionId, read_text};
 
 const ADVICE: &str = "tags by hand pay off for those of these reads that have the most loads: \
     see `docs/guide/service.md` in the manual";
 
-/// Empty if no read is reloaded completely. Otherwise it begins with an empty line.
-pub(crate) fn losses(program: &Program, all: &[Loss]) -> String {
-    let name = |id: FunctionId| format!("`{}`", program.names.shortest(id));
-    let mut by_read = BTreeMap::<_, Vec<_>>::new();
-    for loss in all {
-        by_read.entry(loss.read).or_default().push(loss);
+const FILTER_ADVICE: &str =
+    "if the callers of a write know the value that its row has, pass it and add it to the filter";
+
+/// Empty if no read is coarse.
+pub(super) fn count(program: &Program, plan: &Plan) -> String {
+    match coarse_reads(program, plan).count() {
+        0 => String::new(),
+        count => format!(
+            "{} with coarse tags: `HYDRACACHE_CHECK=explain cargo test` says why",
+            counted(count, "read")
+        ),
     }
-    let mut lines = Vec::new();
-    for (read, losses) in by_read {
-        let writes: BTreeSet<_> = losses.iter().map(|loss| name(loss.write)).collect();
-        lines.push(format!("{} reloads all its entries after {}", name(read), join(writes, ", ")));
-        let places: BTreeSet<_> = losses
-            .iter()
-            .map(|loss| (program.file_of(loss.place.0), loss.place.1, name(loss.place.0), words_for(loss)))
-            .collect();
-        lines.extend(
-            places.into_iter().map(|(file, line, who, what)| format!("  {file}:{line}: {who} {what}")),
-        );
-    }
-    if lines.is_empty() { String::new() } else { format!("\n\n{}\n{ADVICE}", join(lines, "\n")) }
 }
 
-fn words_for(Loss { table, reason, .. }: &Loss) -> String {
+pub(super) fn explain(program: &Program, plan: &Plan) -> String {
+    let mut lines: Vec<_> =
+        coarse_reads(program, plan).flat_map(|read| explain_read(program, plan, read)).collect();
+    if lines.is_empty() {
+        return "no read has coarse tags".to_owned();
+    }
+    if plan.losses.iter().any(|loss| matches!(loss.reason, Reason::NotInFilter(_))) {
+        lines.push(FILTER_ADVICE.to_owned());
+    }
+    lines.push(ADVICE.to_owned());
+    lines.join("\n")
+}
+
+fn explain_read(program: &Program, plan: &Plan, read: FunctionId) -> Vec<String> {
+    let name = |id: FunctionId| format!("`{}`", program.names.shortest(id));
+    let writes = emptying_writes(program, plan, read);
+    if writes.is_empty() {
+        return vec![format!("{} has a coarse tag, but no known write invalidates it", name(read))];
+    }
+    let names: BTreeSet<_> = writes.keys().copied().map(name).collect();
+    let mut lines = vec![format!("{} reloads all its entries after {}", name(read), join(names, ", "))];
+
+    let losses: Vec<_> =
+        plan.losses.iter().filter(|loss| loss.read == read && writes.contains_key(&loss.write)).collect();
+    let reasons: BTreeSet<_> = losses.iter().map(|loss| (loss.place, words_for(program, loss))).collect();
+    for ((function, line), words) in reasons {
+        lines.push(format!("  {}:{line}: in {}, {words}", program.file_of(function), name(function)));
+    }
+    let mut sharing = BTreeMap::<_, BTreeSet<_>>::new();
+    for (&write, target) in writes.iter().filter(|(id, _)| losses.iter().all(|loss| loss.write != **id)) {
+        sharing.entry(target).or_default().insert(name(write));
+    }
+    for (target, names) in sharing {
+        lines.push(format!("  it shares `{target}` with {}", join(names, ", ")));
+    }
+    lines
+}
+
+/// A read with only one entry has nothing to lose.
+fn coarse_reads<'a>(program: &'a Program, plan: &'a Plan) -> impl Iterator<Item = FunctionId> {
+    program.reads.iter().filter_map(|(&id, read)| {
+        let has_entries = read.site.key_template().contains('{');
+        let is_coarse = plan.tags_of(id).iter().any(|tag| !tag.contains(':'));
+        (has_entries && is_coarse && !read.has_tags_by_hand).then_some(id)
+    })
+}
+
+/// Each write after which the read may have no entry left, and the tag or target that does that.
+fn emptying_writes<'a>(program: &Program, plan: &'a Plan, read: FunctionId) -> BTreeMap<FunctionId, &'a str> {
+    let own = &program.reads[&read];
+    let of_read: BTreeSet<_> = own.follows.iter().flat_map(|&id| plan.tags_of(id)).collect();
+    let is_wildcard_of =
+        |one: &str, other: &str| one.strip_suffix('*').is_some_and(|name| other.starts_with(name));
+    let empties = |tag: &&str| {
+        (!tag.contains(':') && of_read.contains(tag))
+            || of_read.iter().any(|own| is_wildcard_of(own, tag) || is_wildcard_of(tag, own))
+    };
+    let end_of_target = format!("{})", program.source.functions[read].name);
+    let mut writes = BTreeMap::new();
+    for write in (0..program.effects.len()).filter(|id| !program.reads.contains_key(id)) {
+        let attributes = program.attributes.writes.get(&write).into_iter().flat_map(|own| &own.attributes);
+        let mut targets =
+            attributes.filter(|attribute| own.links.is_target_of(attribute)).flat_map(|own| own.targets());
+        let all = targets.find(|target| target.starts_with("all(") && target.ends_with(&end_of_target));
+        writes.extend(
+            plan.tags_of(write).into_iter().find(empties).or(all.copied()).map(|target| (write, target)),
+        );
+    }
+    writes
+}
+
+/// It says what the check has not understood, because the code may well do what the check has looked for.
+fn words_for(program: &Program, Loss { table, reason, place, .. }: &Loss) -> String {
+    let code = || {
+        let file = &program.source.files[program.source.functions[place.0].file];
+        let text = read_text(&file.path).unwrap_or_default();
+        format!("\n    {}", text.lines().nth(place.1.saturating_sub(1)).unwrap_or_default().trim())
+    };
     match reason {
-        Reason::Binds(code) => {
-            format!(
-                "binds `{}`, which is not an argument",
-                code.split_whitespace().collect::<Vec<_>>().join(" ")
-            )
+        Reason::Binds { code, namesake } => {
+            let code = code.split_whitespace().collect::<Vec<_>>().join(" ");
+            let fix =
+                namesake.as_ref().map(|own| format!("\n    fix, if they are equal: bind `{own}` instead"));
+            format!("the check cannot follow `{code}` to an argument{}", fix.unwrap_or_default())
         }
         Reason::Inexact(column) => {
-            format!("has a value for `{table}.{column}` that a tag may spell differently")
+            format!("the check cannot prove that equal values of `{table}.{column}` give the same tag")
         }
         Reason::NotInKey(column) => {
-            format!("selects by `{table}.{column}`, but its key does not have that value")
+            format!("the check did not find the value for `{table}.{column}` in the key")
         }
-        Reason::NotSelected => format!("does not select the rows of `{table}` by an argument"),
-        Reason::NotReturned(key) => format!("does not return `{table}.{key}` for each row of a plain query"),
-        Reason::Indirect(cause) => format!("changes `{table}` through {cause}"),
+        Reason::Secret(column) => {
+            format!("the key hides the value for `{table}.{column}`, so no tag gets that possible secret")
+        }
+        Reason::UnknownPart => {
+            "the check did not understand a part of the query, such as a helper's condition".to_owned()
+        }
+        Reason::NotSelected => {
+            format!("the check did not recognize a filter of `{table}` that equals an argument{}", code())
+        }
+        Reason::NotReturned(key) => {
+            format!(
+                "the check cannot follow `{table}.{key}` from each row of one plain query to the result{}",
+                code()
+            )
+        }
+        Reason::Indirect(cause) => format!("the check cannot follow an id to `{table}` through {cause}"),
+        Reason::Elsewhere => "the check cannot tell that the write ends with this function".to_owned(),
         Reason::NotPassed(column) => {
-            format!("passes on a value for `{table}.{column}` that is not an argument")
+            format!("the check cannot follow what it passes for `{table}.{column}` to an argument")
         }
-        Reason::OtherType(column) => format!("has another type for `{table}.{column}` than the read"),
-        Reason::UnknownOld(column) => format!("sets `{table}.{column}` without knowing the old value"),
-        Reason::Unknown(column) => format!("does not know `{table}.{column}` of its rows"),
+        Reason::OtherType(column) => {
+            format!("the check cannot prove that its type for `{table}.{column}` gives the read's tag")
+        }
+        Reason::NotInFilter(column) => {
+            format!("the check found no argument for `{table}.{column}` of the changed row")
+        }
+        Reason::Unknown(column) => format!("the check found no argument for `{table}.{column}`{}", code()),
     }
 }

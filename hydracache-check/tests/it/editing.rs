@@ -31,6 +31,12 @@ impl Checkout {
         copy
     }
 
+    /// `programs/boats.rs` with other code from its read on.
+    pub(crate) fn with_boat(code: &str, others: &[(&str, &str)]) -> Self {
+        let (start, _) = BOATS.split_once("fn boat(").expect("the read");
+        Self::of("boats", &format!("{start}{code}"), others)
+    }
+
     fn with_boats(code: &str) -> Self {
         Self::of("boats", BOATS, &[("app/lib.rs", code)])
     }
@@ -59,6 +65,10 @@ impl Checkout {
 
     pub(crate) fn prune(&self) -> Result<String, String> {
         outcome(self.start("prune", 1))
+    }
+
+    pub(crate) fn explain(&self) -> String {
+        outcome(self.start("explain", 1)).unwrap_or_else(|failure| failure)
     }
 
     /// The report without a mode.
@@ -192,7 +202,7 @@ fn an_unknown_mode_fails() {
     let report = outcome(Checkout::with_boats("").start("fix-all", 1)).unwrap_err();
     assert_contains(
         &report,
-        "`HYDRACACHE_CHECK` is `fix-all`\n  fix: set it to `fix` or `prune`, or remove it",
+        "`HYDRACACHE_CHECK` is `fix-all`\n  fix: set it to `fix`, `prune` or `explain`, or remove it",
     );
 }
 
@@ -288,5 +298,38 @@ fn the_crate_of_a_write_must_depend_on_hydracache() {
             Project::of(&[("Cargo.toml", &manifest), ("src/lib.rs", &format!("fn f() {{ {WRITE}; }}"))]);
         let report = failures(program("boats").directory(project.path()));
         report.lines().nth(1).and_then(|line| line.trim().split('(').next()).unwrap_or_default().to_owned()
+    });
+}
+
+#[test]
+fn a_result_gives_no_id_if_the_attribute_cannot_see_through_its_alias() {
+    let cases = [
+        ("fn f() -> Res<Boat>", "boats.id:{result.id}"),
+        ("fn f(&self, name: &'a str) -> Res<Boat>", "boats.id:{result.id}"),
+        ("fn f() -> BoatResult<Self>", "boats.id:{result.id}"),
+        ("fn f() -> Res<Self>", "boats.id"),
+        ("fn f<T>(name: T) -> Res<Boat>", "boats.id"),
+        ("fn f(name: impl Display) -> Res<Boat>", "boats.id"),
+        // Only the function with the attribute counts.
+        (
+            "fn f() -> Res<Boat> { let mut tx = db.begin()?; let boat = Self::g(&mut tx)?; tx.commit()?; Ok(boat) }
+            fn g(tx: &mut Transaction) -> Res<Self>",
+            "boats.id:{result.id}",
+        ),
+    ];
+    assert_cases(&cases, |signature| {
+        let code = format!(
+            r#"fn boat(id: i64) -> Res<Option<String>> {{ query("select name from boats where id = ?").bind(id).fetch_optional(db) }}
+            type Res<T> = Result<T, Error>; type BoatResult<T> = Result<T, Error>;
+            #[derive(FromRow)] struct Boat {{ id: i64 }}
+            impl Boat {{ {signature} {{ query_as("insert into boats (name) values ('a') returning id").fetch_one(tx) }} }}"#
+        );
+        let copy = Checkout::with_boat(&code, &[]);
+        copy.fix().unwrap_err();
+        let text = copy.linked_text();
+        text.split_once("invalidates(")
+            .and_then(|(_, rest)| rest.split('"').nth(1))
+            .unwrap_or_default()
+            .to_owned()
     });
 }

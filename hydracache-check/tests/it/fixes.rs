@@ -176,3 +176,26 @@ fn a_fix_has_all_only_if_its_path_is_certain() {
     assert!(!report.contains("reads::Kiln"), "{report}");
     assert_contains(&report, r#"add `"kilns:*"` to the tags of `Kiln::count`"#);
 }
+
+#[test]
+fn a_write_with_an_argument_like_that_of_a_tag_by_hand_gets_that_tag_first() {
+    let cases = [
+        (
+            "sign: &str",
+            "insert into sailings (minute) values (?)",
+            "fix, if `sign` is the read's `sign`: add `#[hydracache::invalidates(tags = [\"timetable:{sign}\"])]` to `f`",
+        ),
+        // The argument is the key of the changed row.
+        (
+            "sign: i64",
+            "delete from sailings where id = ?",
+            "fix: add `#[hydracache::invalidates(tags = [\"sailings:*\"])]` to `f`",
+        ),
+    ];
+    for (argument, sql, fix) in cases {
+        let project =
+            Project::with_code(&format!("fn f({argument}) {{ query({sql:?}).bind(sign).execute(db); }}"));
+        assert_contains(&failures(program("timetable").directory(project.path())), fix);
+    }
+    assert_eq!(failures(program("timetable")), "", "`cancel` has followed that advice");
+}

@@ -1,6 +1,6 @@
 //! Which lookups by key must follow an insert, although no other write concerns them.
 
-use crate::project::{Project, assert_cases, pairs, program};
+use crate::project::{Project, assert_cases, listed, pairs, program};
 
 #[test]
 fn a_lookup_that_can_succeed_without_its_row_follows_inserts() {
@@ -11,10 +11,14 @@ fn a_lookup_that_can_succeed_without_its_row_follows_inserts() {
     );
 }
 
+/// The pairs that fail the test, or `listed` if the summary has one.
 fn stale_after_insert(store: &str) -> String {
     let store = store.replace("QUERY", r#"query("select ends_at from offers where id = ?").bind(id)"#);
     let insert = r#"fn f() { query("insert into offers values (1)").execute(db); }"#;
-    pairs(Project::with_store(&format!("{insert}\n{store}"), "").with_offers())
+    let project = Project::with_store(&format!("{insert}\n{store}"), "");
+    let is_listed =
+        listed(project.with_offers(), "may be stale").contains("(after f; the fix mode covers it)");
+    pairs(project.with_offers()) + if is_listed { "listed" } else { "" }
 }
 
 #[test]
@@ -54,15 +58,67 @@ fn any_other_use_of_a_missing_row_may_be_cached() {
 }
 
 #[test]
+fn a_query_that_may_have_a_row_without_its_key_is_listed() {
+    const ORMS: &str = r#"use diesel::prelude::*; table! { offers { id -> BigInt, title -> Text } }
+        mod offer { #[derive(DeriveEntityModel)] #[sea_orm(table_name = "offers")]
+            pub struct Model { #[sea_orm(primary_key)] id: i64, title: String } }"#;
+    let cases = [
+        ("diesel::select(exists(offers::table.find(id))).get_result(db)", "listed"),
+        ("offers::table.find(id).count().get_result(db)", "listed"),
+        ("offers::table.find(id).select(count_star()).first(db)", "listed"),
+        ("offers::table.filter(offers::id.eq_any([id, 1])).first(db)", "listed"),
+        (
+            "offer::Entity::find_by_id(id).select_only().expr(offer::Column::Id.count()).into_tuple().one(db).await?.ok_or(E)",
+            "listed",
+        ),
+        (r#"query(format!("select count(*) from offers where id = ? {more}")).fetch_one(db)"#, "listed"),
+        (
+            r#"query("select title from offers where id in (?, 1) order by id desc limit 1").fetch_one(db)"#,
+            "listed",
+        ),
+        (r#"query("select title from offers where id = any($1) limit 1").fetch_one(db)"#, "listed"),
+        ("offers::table.find(id).select(offers::title).first(db)", ""),
+        ("offer::Entity::find_by_id(id).one(db).await?.ok_or(E)", ""),
+        (r#"query("select title from offers where id = ? and hidden in (0, 2)").fetch_one(db)"#, ""),
+    ];
+    assert_cases(&cases, |lookup| {
+        stale_after_insert(&format!("{ORMS}\n fn load_verdict() {{ let found = {lookup}?; judge(found) }}"))
+    });
+}
+
+#[test]
+fn a_setting_before_a_query_in_a_variable_does_not_fail_the_test() {
+    let cases = [
+        (r#"query("pragma busy_timeout = 9").execute(db).await?; prepared.fetch_one(db)"#, "listed"),
+        (r#"db.simple_query("set jit = off").await.map_err(log)?; prepared.fetch_one(db)"#, "listed"),
+        (r#"query("pragma busy_timeout = 9").execute(db).await?; prepared.fetch_optional(db)"#, "f>offer"),
+        ("Ok(prepared.execute(db)?)", "f>offer"),
+    ];
+    assert_cases(&cases, |rest| {
+        stale_after_insert(&format!("fn load() {{ let prepared = QUERY;\n {rest} }}"))
+    });
+}
+
+/// A walk of each path to a depth of eight would take hours.
+#[test]
+fn a_recursive_helper_is_followed_once() {
+    let calls = "holds(rule)? && ".repeat(20);
+    let store =
+        format!("fn load() {{ holds(rule) }} fn holds(rule: Rule) {{ Ok({calls} QUERY.fetch_one(db)?) }}");
+    assert_eq!(stale_after_insert(&store), "f>offer");
+}
+
+#[test]
 fn only_a_join_with_its_children_hides_a_new_parent() {
     let cases = [
         ("select title from clicks c join offers o on o.id = c.offer_id", ""),
         ("with c as (select offer_id from clicks) select title from c join offers o on o.id = c.offer_id", ""),
-        ("select title from clicks c, offers o where o.id = 2", "f>offer"),
+        ("select title from clicks c, offers o where o.id = 2", "listed"),
+        ("select title from offers o where o.id = 2", "f>offer"),
         (
             "with c as (select offer_id from clicks) select title from offers o left join c on c.offer_id = o.id
             where o.id in (select value from json_each(?))",
-            "f>offer",
+            "listed",
         ),
     ];
     assert_cases(&cases, |sql| stale_after_insert(&format!("fn load() {{ query({sql:?}).fetch_all(db) }}")));

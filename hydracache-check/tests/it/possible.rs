@@ -1,7 +1,7 @@
 //! Dependencies that are only possible. The summary lists them, and the fix mode covers them.
 
 use crate::editing::Checkout;
-use crate::project::{Project, assert_contains, failures, listed, pairs};
+use crate::project::{Project, assert_cases, assert_contains, failures, listed, pairs};
 
 const OFFERS: &str = include_str!("programs/offers.rs");
 const HIDE: &str = r#"fn f() { query("update offers set hidden = 1").execute(db); }"#;
@@ -92,6 +92,10 @@ fn a_part_in_a_group_of_tasks_is_not_followed() {
     };
     assert_eq!(stale_with("tasks.spawn(async move { part(1) });"), "f>offer");
     assert_eq!(stale_with("thread::scope(|scope| scope.spawn(|| part(1)).join());"), "f>offer");
+    assert_eq!(stale_with("Handle::current().spawn(async move { part(1) }).await"), "f>offer");
+    for handle in ["Handle::current()", "let tasks: Handle = get(); tasks", "runtime.handle()"] {
+        assert_contains(&stale_with(&format!("{handle}.spawn(async move {{ part(1) }});")), "offer (after f");
+    }
     assert_contains(&stale_with("let work = || part(1); tokio::spawn(work).await"), "offer (after f");
     assert_eq!(stale_with("tasks.spawn(hydracache::tracked(async move { part(1) }));"), "");
     assert_eq!(stale_with("let text = part(1); tokio::spawn(async move { render(text) }).await"), "");
@@ -133,4 +137,42 @@ fn a_method_of_a_known_foreign_type_is_not_its_namesake() {
         fn load() {{ get(http) }} async fn get(http: &reqwest::Client) {{ query("select 1 from clicks"); http.get(url).send().await }}"#
     );
     assert_eq!(listed(Project::with_store(&store, "").with_offers(), "may be stale"), "");
+}
+
+/// The tags of `publish`, which changes the column that a helper may filter by.
+fn tags_with_helper(read: &str) -> String {
+    let code = format!(
+        r#"fn boat(id: i32) -> QueryResult<Vec<(i32, String)>> {{ {read}.load(db) }}
+        use diesel::prelude::*; table! {{ boats {{ id -> Integer, name -> Text, views -> Integer, seen_at -> Text }} }}
+        fn visible() -> SqlLiteral<Bool> {{ diesel::dsl::sql("seen_at is not null") }}
+        fn publish(id: i32) {{ diesel::update(boats::table.find(id)).set(boats::seen_at.eq("a")).execute(db); }}
+        fn launch(views: i32) {{ diesel::insert_into(boats::table).values(boats::views.eq(views)).execute(db); }}"#
+    );
+    let copy = Checkout::with_boat(&code, &[]);
+    copy.fix().unwrap_err();
+    let text = copy.linked_text();
+    let attributes = text.lines().filter_map(|line| line.split_once("invalidates(")?.1.split('"').nth(1));
+    attributes.collect::<Vec<_>>().join(" ")
+}
+
+#[test]
+fn a_condition_from_a_helper_gives_coarse_tags() {
+    let cases = [
+        ("boats::views.eq(id)", "boats.views:{views}"),
+        ("boats::views.eq(id).and(visible())", "boats.rows boats.rows"),
+    ];
+    assert_cases(&cases, |filter| {
+        tags_with_helper(&format!("boats::table.filter({filter}).select((boats::id, boats::name))"))
+    });
+}
+
+#[test]
+fn an_id_that_a_helpers_condition_makes_doubtful_is_only_listed() {
+    let read = r#"query("select subject, opened from letters where id = ?").bind(id).fetch()"#;
+    let with_helper =
+        "letters::table.filter(letters::id.eq(id).and(visible())).select(letters::subject).first(db).ok()";
+    let code = include_str!("programs/letters.rs").replace(read, with_helper)
+        + r#"use diesel::prelude::*; table! { letters { id -> BigInt, subject -> Text } } fn visible() -> SqlLiteral<Bool> { diesel::dsl::sql("a or b") }"#;
+    let summary = Checkout::of("letters", &code, &[]).check().unwrap();
+    assert_contains(&summary, "letter (after retitle; the fix mode covers it)");
 }

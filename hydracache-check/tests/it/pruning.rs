@@ -116,6 +116,35 @@ fn prune_keeps_what_something_unseen_may_need() {
 }
 
 #[test]
+fn prune_keeps_both_sides_of_a_tag_for_what_is_not_followed() {
+    let schema = "create table trays (id integer primary key);
+        create function size(of int) returns int language sql as $$ select count(*) from letters where tray = of $$;
+        create view sizes as select size(id) from trays";
+    let others = r#"struct Old; struct New;
+        impl Old { fn count(&self) { query("select 1 from letters"); } } impl New { fn count(&self) {} }
+        table! { trays { id -> BigInt } }"#;
+    for read in [
+        r#"query("select size(id) from trays")"#,
+        r#"query("select * from sizes")"#,
+        r#"query(format!("select 1 from trays {joins}"))"#,
+        r#"trays::table.select(size(trays::id)).load(db); query("")"#,
+        r#"stores.map(|store| store.count()); query("select 1 from trays")"#,
+    ] {
+        let text = edited(&[(&format!("query({:?})", WITHOUT_LIST.0), read)]) + others;
+        let copy = Checkout::of("letters", &text, &[("0.sql", schema)]);
+        let (Ok(report) | Err(report)) = copy.prune();
+        assert!(!report.contains("removed"), "{read}\n{report}");
+    }
+}
+
+#[test]
+fn an_exception_that_makes_a_tag_surplus_is_needed() {
+    let summary = copy(&[], &[("exception.txt", "column letters.opened")]).check().unwrap();
+    assert_contains(&summary, "surplus tags (a comment inside an attribute protects it)");
+    assert!(!summary.contains("not needed"), "{summary}");
+}
+
+#[test]
 fn prune_keeps_a_tag_beside_an_invalidation_that_is_not_proved() {
     for by_hand in ["letter::invalidate(tray);", "if tray > 0 { letter::invalidate(id); }", "cache.flush();"]
     {
@@ -288,9 +317,9 @@ fn an_attribute_that_has_lost_its_write_covers_only_its_own_id() {
         Checkout::of("letters", &format!("{}{merge}", edited(&[lost])), &[]).check()
     };
     assert_contains(
-        &check("original").unwrap_err(),
-        "`merge` updates `letters.opened`, but does not invalidate `letter`",
+        &check("original").unwrap(),
+        "may be stale: letter (after merge; the fix mode covers it)",
     );
-    check("copy").unwrap();
+    assert!(!check("copy").unwrap().contains("may be stale"));
     check("original); announce(copy); } fn announce(id: i64) { open(id").unwrap();
 }

@@ -86,6 +86,93 @@ fn a_cached_caller_that_compares_with_the_clock_is_no_answer() {
 }
 
 #[test]
+fn each_clock_is_one_question_however_many_writes_concern_it() {
+    let store = format!(
+        r#"{} {DELETE} fn hide() {{ query("update offers set title = ''").execute(db); }}
+        fn load_part() {{ query("select 1 from offers where ends_at > now()"); }}"#,
+        load("Utc::now()")
+    );
+    let report = failures(Project::with_store(&store, "").with_offers());
+    for question in ["`offer` uses `Utc::now`", "`part` uses `now()`", "see the question about `offer` above"]
+    {
+        assert_eq!(report.matches(question).count(), 1, "{report}");
+    }
+}
+
+#[test]
+fn advice_for_several_functions_is_printed_once() {
+    let write = |name| {
+        format!(
+            "async fn {name}() -> Result<(), Box<dyn std::error::Error>> {{ query(\"delete from boats\").execute(db).await }}\n"
+        )
+    };
+    let project = Project::with_code(&["a", "b", "c"].map(write).concat());
+    let report = failures(program("boats").directory(project.path()));
+    assert_eq!(report.matches("Return `Box<dyn Error + Send + Sync>`").count(), 1, "{report}");
+    let repeated = "\n  as for `a`: the attribute is `#[hydracache::invalidates(tags = [\"boats.rows\"])]`\n";
+    assert_eq!(report.matches(repeated).count(), 2, "{report}");
+}
+
+#[test]
+fn the_first_run_asks_what_the_next_would_with_the_new_lines() {
+    let code = r#"fn boat(id: i64) { query("select name, views from boats where id = ?").bind(id).fetch_all(db) }
+        fn sink(id: i64) { query("delete from boats where id = ?").bind(id).execute(db); }
+        fn view(id: i64) { query("update boats set views = views + 1 where id = ?").bind(id).execute(db); }
+        fn clear(table: &str) { query(format!("delete from {table}")).execute(db); }"#;
+    let copy = Checkout::with_boat(code, &[]);
+    let report = copy.fix().unwrap_err();
+    let line_of = |text: &str| copy.linked_text().lines().position(|line| line.contains(text)).unwrap() + 1;
+    let question = format!(
+        r#"boats.rs:{}: `view` updates `boats.views`, but does not invalidate `boat`
+  this is a counter or a time. If it changes with each read, an invalidation leaves no hits
+  fix, if it may lag: add `.allow_column("boats.views", "why")` to the check, and a `ttl` to `boat`
+  or, if it must be exact: add `#[hydracache::invalidates(tags = ["boats.id:{{id}}"])]` to `view`
+if a stale value"#,
+        line_of("fn view")
+    );
+    assert_contains(&report, &question);
+    assert_contains(
+        &report,
+        &format!("boats.rs:{}: `clear` has a write that is not understood", line_of("fn clear")),
+    );
+    assert!(!report.contains("`sink` deletes"), "{report}");
+}
+
+#[test]
+fn a_read_that_writes_is_listed_and_passes() {
+    let cases = [
+        (
+            r#"query("insert into offers (title) values (?)"); query("select count(*) from offers")"#,
+            "position",
+        ),
+        (r#"query("select id from offers"); query("delete from clicks")"#, "position"),
+        (r#"query("select title, nextval('numbers') from offers")"#, "position"),
+        (r#"query("select title, next value for numbers from offers")"#, "position"),
+        (r#"query("select title from offers"); diesel::select(nextval("numbers"))"#, "position"),
+        (r#"query("select title, currval('numbers') from offers")"#, ""),
+    ];
+    assert_cases(&cases, |body| {
+        let project = Project::with_store(&format!("fn add_and_read() {{ {body}; }}"), "");
+        failures(project.with_offers()) + &listed(project.with_offers(), "writes only on a miss")
+    });
+}
+
+#[test]
+fn the_fix_mode_asks_about_such_a_read_until_an_exception_answers() {
+    let store = (
+        "store/lib.rs",
+        r#"fn add_and_read() { query("select id from offers"); query("delete from offers").execute(db); }"#,
+    );
+    let report = Checkout::of("offers", OFFERS, &[store]).fix().unwrap_err();
+    assert_contains(&report, "a hit skips the write in `position`");
+    assert_contains(&report, r#"add `.allow_pair("position", "position", "why")` to the check"#);
+    for answer in ["pair position position", "write add_and_read", "read position"] {
+        let summary = Checkout::of("offers", OFFERS, &[store, ("exception.txt", answer)]).fix().unwrap();
+        assert!(!summary.contains("on a miss") && !summary.contains("not needed"), "{summary}");
+    }
+}
+
+#[test]
 fn a_write_that_waits_after_its_commit_is_a_question() {
     let cases = [
         ("async fn f() { WRITE.await; client.post(url).send().await; }", "f?"),

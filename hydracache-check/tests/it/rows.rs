@@ -1,7 +1,7 @@
-//! The tags of a read's rows: what the fix mode writes, proves, prunes and explains.
+//! The tags of a read's rows: what the fix mode writes, proves and prunes.
 
 use crate::editing::Checkout;
-use crate::project::{assert_cases, assert_contains, failures, pairs, program};
+use crate::project::{assert_cases, assert_contains, failures, listed, pairs, program};
 
 const LIBRARY: &str = include_str!("programs/library.rs");
 const FIXED: &str = include_str!("programs/library_fixed.rs");
@@ -19,26 +19,6 @@ fn the_fix_mode_writes_the_tags_of_rows() {
     assert_eq!(copy.linked_text(), FIXED);
     assert_eq!(failures(program("library_fixed")), "");
     Checkout::of("library_fixed", FIXED, &[]).prune().unwrap();
-}
-
-#[test]
-fn the_fix_mode_says_why_a_tag_is_coarse_with_the_new_lines() {
-    let line_of = |text: &str| FIXED.lines().position(|line| line.contains(text)).expect("the text") + 1;
-    let first = Checkout::of("library", LIBRARY, &[]).fix().unwrap_err();
-    let second = Checkout::of("library_fixed", FIXED, &[]).fix().unwrap();
-    for report in [first, second] {
-        assert_contains(&report, "`on_rack` reloads all its entries after `empty`\n");
-        assert_contains(&report, &format!(":{}: `empty` sets `novels.rack` without", line_of("rack - 1")));
-        assert_contains(
-            &report,
-            &format!(":{}: `discard` does not know `novels.writer`", line_of("delete from")),
-        );
-        let of_read =
-            format!(":{}: `of_next_year` binds `year + 1`, which is not an argument", line_of("fn of_next"));
-        assert_contains(&report, &of_read);
-        assert_contains(&report, "tags by hand pay off");
-    }
-    assert!(!program("library_fixed").report().unwrap().contains("reloads"));
 }
 
 #[test]
@@ -87,5 +67,9 @@ fn prune_removes_a_loop_that_nothing_needs() {
 
 #[test]
 fn a_tag_from_the_result_covers_no_new_row_and_a_helper_only_the_row_that_it_gets() {
-    assert_eq!(pairs(program("crates")), "unload>on_dock weigh_other>in_bay weigh_next>in_bay");
+    assert_eq!(pairs(program("crates")), "unload>on_dock");
+    assert_eq!(
+        listed(program("crates"), "may be stale"),
+        "in_bay (after weigh_next; the fix mode covers it), in_bay (after weigh_other; the fix mode covers it)"
+    );
 }

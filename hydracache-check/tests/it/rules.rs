@@ -1,6 +1,6 @@
 //! Which changes concern a read, and which invalidations cover it.
 
-use crate::project::{Project, assert_cases, assert_contains, failures, pairs, program, stale_in_club};
+use crate::project::{Project, assert_cases, assert_contains, pairs, program, stale_in_club};
 
 #[test]
 fn a_change_concerns_only_the_reads_that_it_can_affect() {
@@ -162,20 +162,4 @@ fn a_computed_tag_is_trusted_only_for_a_read_that_it_can_reach() {
         (r#"query("delete from logs"); cache.invalidate_tag(tag_of(id))"#, "f>line"),
     ];
     assert_cases(&cases, stale_without_tags);
-}
-
-#[test]
-fn a_read_that_writes_covers_only_its_own_entry() {
-    let cases = [
-        ("select id from offers where title = ?", ""),
-        ("select count(*) from offers", "stale"),
-        ("select 1 from offers where title = ?; select max(id) from offers", ""),
-    ];
-    assert_cases(&cases, |sql| {
-        let store = format!(
-            r#"fn add_and_read() {{ query("insert into offers (title) values (?)"); query({sql:?}); }}"#
-        );
-        let report = failures(Project::with_store(&store, "").with_offers());
-        if report.contains("does not invalidate `position`") { "stale" } else { "" }.to_owned()
-    });
 }

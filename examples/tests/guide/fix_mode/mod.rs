@@ -100,6 +100,7 @@ fn the_fix_mode_answers_as_the_page_shows() {
     let (changed, report) = fix("marked", MARKED, "");
     assert_eq!(changed, FIXED);
     assert!(report.contains("review the diff, and run the test again"), "{report}");
+    assert!(report.contains(blocks(PAGE, "text")[0]), "{report}");
 
     let (unchanged, report) = fix("fixed", FIXED, "");
     assert_eq!(unchanged, FIXED);

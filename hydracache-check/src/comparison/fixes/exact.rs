@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use hydracache_runtime::check_support::Row;
 
-use super::Choice;
+use super::{Choice, Fix};
 use crate::comparison::ids::Selection;
 use crate::comparison::template::Template;
 use crate::comparison::wrong_ids::id_column;
@@ -38,6 +38,24 @@ impl Choice<'_> {
         } else {
             self.tags_of_row().or_else(|| self.tags_of_arguments())
         }
+    }
+
+    pub(super) fn namesake(&self) -> Option<Fix> {
+        let Gap { write, responsible, obstacle: None, .. } = *self.gap else { return None };
+        // The `id` of `rename_brand(id)` is that of a brand, whatever the read means by `id`.
+        let mut keys = BTreeSet::new();
+        for change in self.program.effects[write].statements.iter().flat_map(|own| &own.changes) {
+            let key = self.program.schema.key_of(&change.table);
+            let binding = key.and_then(|key| change.before.get(key).or(change.after.get(key)));
+            keys.extend(binding.and_then(|own| self.program.ids_in(responsible, &[own])).unwrap_or_default());
+        }
+        let function = &self.program.source.functions[responsible];
+        let template = self.tags.iter().filter_map(|tag| Template::of(tag)).find(|own| {
+            own.path().count() == 1
+                && own.is_argument_of(function)
+                && !keys.iter().any(|key| own.refers_to(key))
+        })?;
+        Some(Fix::Namesake { tag: template.with(template.placeholder), argument: template.path().collect() })
     }
 
     /// The write's own tags with the right id, if only that was wrong.

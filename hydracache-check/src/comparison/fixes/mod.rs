@@ -1,7 +1,7 @@
 //! Chooses the advice for a gap whose read has tags by hand.
 //!
 //! A fix must make the value fresh, and not only silence the check. So it has an id only if the query shows
-//! which column holds that id. A coarse fix needs no id, and always works.
+//! which column holds that id, or else states what it assumes. A coarse fix needs no id, and always works.
 
 mod exact;
 
@@ -16,6 +16,8 @@ use crate::source::{Function, FunctionId, Source};
 pub(crate) enum Fix {
     /// Tags for the write, such as `books_of:{author}` or `books_of:{<the row's author_id>}`.
     Exact(Vec<String>),
+    /// The read's own tag, for a write that has an argument with the name of its placeholder.
+    Namesake { tag: String, argument: String },
     /// A tag without an id for the write.
     SharedTag(String),
     /// A tag such as `team:*` for the read, because the write invalidates the rows of this entity.
@@ -39,7 +41,14 @@ pub(crate) fn fixes(program: &Program, gap: &Gap) -> Vec<Fix> {
         table: &gap.concern.change.table,
         row: gap.concern.row_for(read),
     };
-    choice.exact().map(Fix::Exact).into_iter().chain([choice.coarse()]).collect()
+    let coarse = choice.coarse();
+    let finer = match (choice.exact(), &coarse) {
+        (Some(tags), _) => Some(Fix::Exact(tags)),
+        // These would undo the read's tags.
+        (None, Fix::AllEntries { .. } | Fix::NewTag { .. }) => choice.namesake(),
+        (None, _) => None,
+    };
+    finer.into_iter().chain([coarse]).collect()
 }
 
 struct Choice<'a> {

@@ -24,10 +24,13 @@ mod nested;
 mod offers;
 mod ovens;
 mod pens;
+mod released;
 mod shelf;
 mod songs;
 mod split;
 pub(crate) mod sqlx;
+mod timetable;
+mod tokens;
 mod untagged;
 mod worker;
 

@@ -64,3 +64,10 @@ fn position(title: &str) -> usize {
     store::add_and_read();
     title.len()
 }
+
+#[cached]
+fn verdict(id: i64) -> Result<(), ()> {
+    #[cfg(not(test))]
+    return store::load_verdict();
+    id.checked_abs().map(drop).ok_or(())
+}

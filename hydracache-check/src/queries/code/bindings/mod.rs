@@ -29,6 +29,7 @@ mod values;
 pub(super) use self::drivers::{is_future_of_sqlx, sqlx_name, start_of};
 pub(super) use self::last_writes::leaves_early;
 pub(super) use self::outcome::outcome_of;
+pub(super) use self::returned::hides_result;
 pub(super) use self::runs::Runs;
 pub(super) use self::values::without_iterators;
 
@@ -40,7 +41,7 @@ use crate::source::ungrouped;
 const ERROR_ADAPTERS: [&str; 5] = ["context", "inspect_err", "map_err", "with_context", "wrap_err"];
 
 /// The expression inside `?`, `.await` and the methods that change only an error.
-pub(super) fn without_errors(expr: &Expr) -> &Expr {
+pub(crate) fn without_errors(expr: &Expr) -> &Expr {
     let expr = ungrouped(expr);
     match expr {
         Expr::Await(syn::ExprAwait { base: inner, .. }) | Expr::Try(syn::ExprTry { expr: inner, .. }) => {

@@ -1,0 +1,48 @@
+//! Right programs that earlier releases have passed. Add to them, but never change their attributes.
+//!
+//! Each `v0_1_*.rs` has the tags that the fix mode of that release has written into one program.
+
+#![allow(clippy::unused_self, clippy::unnecessary_wraps, reason = "sqlx and tokio have these signatures")]
+
+mod by_hand;
+mod v0_1_26;
+mod v0_1_28;
+mod v0_1_29;
+
+struct Db;
+
+struct Query;
+
+fn query(_sql: &str) -> Query {
+    Query
+}
+
+use {query as query_as, query as query_scalar};
+
+impl Query {
+    fn bind<T>(self, _value: T) -> Self {
+        self
+    }
+
+    fn execute(self, _db: &Db) -> Result<(), ()> {
+        Ok(())
+    }
+
+    fn fetch_all<T>(self, _db: &Db) -> Result<Vec<T>, ()> {
+        Ok(Vec::new())
+    }
+
+    fn fetch_one<T>(self, _db: &Db) -> Result<T, ()> {
+        Err(())
+    }
+}
+
+struct Handle;
+
+impl Handle {
+    fn current() -> Self {
+        Self
+    }
+
+    fn spawn<T>(&self, _task: T) {}
+}

@@ -1,0 +1,47 @@
+//! A value that a read keeps out of its key goes into no tag.
+
+use crate::editing::Checkout;
+use crate::project::{assert_cases, assert_contains, listed, program};
+
+const TOKENS: &str = include_str!("programs/tokens.rs");
+const MANIFEST: &str = "[package]\nname = \"app\"\n[dependencies]\nhydracache = { features = [\"uuid\"] }";
+
+fn edited(edits: &str) -> Checkout {
+    let text = edits.split_terminator("; ").fold(TOKENS.to_owned(), |text, edit| {
+        let (old, new) = edit.split_once(" => ").expect("an edit");
+        assert_contains(&text, old);
+        text.replace(old, new)
+    });
+    Checkout::of("tokens", &text, &[("app/Cargo.toml", MANIFEST)])
+}
+
+#[test]
+fn a_hashed_token_is_in_no_tag_of_any_function() {
+    let cases = [
+        "",
+        "&str => &[u8]; String => Vec<u8>; token text => token blob",
+        "&str => Uuid; String => Uuid; token text => token uuid",
+        "login(token: &str) => login(token: &Secret); bind(token).fetch_one => bind(token.expose()).fetch_one",
+    ];
+    assert_cases(&cases.map(|edits| (edits, "logins.member logins.rows")), |edits| {
+        let copy = edited(edits);
+        copy.fix().unwrap_err();
+        let text = copy.linked_text();
+        let mut tags: Vec<_> = text.split('"').filter(|part| part.starts_with("logins.")).collect();
+        tags.sort_unstable();
+        tags.dedup();
+        tags.join(" ")
+    });
+}
+
+#[test]
+fn its_reason_is_the_key() {
+    let reason =
+        "in `login`, the key hides the value for `logins.token`, so no tag gets that possible secret";
+    assert_eq!(edited("").explain().matches(reason).count(), 2);
+}
+
+#[test]
+fn a_tag_that_has_the_token_is_surplus() {
+    assert_contains(&listed(program("released/v0_1_29"), "surplus tags"), "withdraw (`passes.code:{code}`)");
+}
