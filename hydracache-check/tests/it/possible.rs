@@ -149,7 +149,7 @@ fn tags_with_helper(read: &str) -> String {
         fn launch(views: i32) {{ diesel::insert_into(boats::table).values(boats::views.eq(views)).execute(db); }}"#
     );
     let copy = Checkout::with_boat(&code, &[]);
-    copy.fix().unwrap_err();
+    copy.fix().expect_err("it changes the file");
     let text = copy.linked_text();
     let attributes = text.lines().filter_map(|line| line.split_once("invalidates(")?.1.split('"').nth(1));
     attributes.collect::<Vec<_>>().join(" ")

@@ -138,6 +138,16 @@ fn prune_keeps_both_sides_of_a_tag_for_what_is_not_followed() {
 }
 
 #[test]
+fn prune_follows_a_builder_whose_pieces_are_all_known() {
+    let builder = r#"let mut select = QueryBuilder::new("select 1 from trays"); select.push(" where true");
+        for word in words { select.push(" and id like ").push_bind(format!("%{word}%")); }
+        select.push(" order by id").build_query_scalar()"#
+        .replace('\n', "");
+    let copy = copy(&[(&format!("query({:?})", WITHOUT_LIST.0), &builder)], &[TRAYS]);
+    assert_contains(&copy.prune().unwrap_err(), "removed `letters.tray` from `retitle`");
+}
+
+#[test]
 fn an_exception_that_makes_a_tag_surplus_is_needed() {
     let summary = copy(&[], &[("exception.txt", "column letters.opened")]).check().unwrap();
     assert_contains(&summary, "surplus tags (a comment inside an attribute protects it)");
