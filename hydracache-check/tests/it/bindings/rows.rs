@@ -163,3 +163,16 @@ fn a_dropped_unique_key_no_longer_finds_one_row() {
         facts.split(' ').nth(1).unwrap_or_default().to_owned()
     });
 }
+
+#[test]
+fn a_cached_method_sees_the_generics_of_its_block_only_through_cached_impl() {
+    let returns_rows = |attribute: &str| {
+        let code = format!(
+            r#"type Res<T> = Result<T, Error>; {attribute} impl<M> Like<M> {{ #[cached] fn f(topic: i64) -> Res<Vec<i64>> {{
+                query_scalar("select id from posts where topic_id = ?").bind(topic).fetch_all(db) }} }}"#
+        );
+        all_facts("", &code).iter().any(|fact| fact.starts_with("returns all"))
+    };
+    assert!(returns_rows(""));
+    assert!(!returns_rows("#[cached_impl]"));
+}

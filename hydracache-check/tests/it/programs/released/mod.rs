@@ -5,6 +5,7 @@
 #![allow(clippy::unused_self, clippy::unnecessary_wraps, reason = "sqlx and tokio have these signatures")]
 
 mod by_hand;
+mod generic_impl;
 mod v0_1_26;
 mod v0_1_28;
 mod v0_1_29;
