@@ -5,7 +5,9 @@ use std::collections::BTreeMap;
 use super::{Program, column_tag};
 use crate::queries::bindings::{Id, Value};
 use crate::queries::effects::Use;
-use crate::source::FunctionId;
+use crate::source::{FunctionId, KEEP_TEXT};
+
+const CHANGE_CASE: [&str; 4] = ["to_ascii_lowercase", "to_ascii_uppercase", "to_lowercase", "to_uppercase"];
 
 impl Program<'_> {
     /// A read that selects by this column, but keeps the value out of its key, as with `key = digest(token)`.
@@ -25,16 +27,28 @@ impl Program<'_> {
     }
 
     fn is_hidden(&self, read: FunctionId, used: &Use, column: &str) -> bool {
-        let key = self.reads[&read].site.key_template();
+        if self.schema.tables.get(&used.table).is_some_and(|table| table.types.of(column).is_integer()) {
+            return false;
+        }
+        let key = without_readable_methods(self.reads[&read].site.key_template());
         if let Some(values) = used.bindings.get(column).and_then(|binding| self.values_in(read, binding)) {
             let may_be_token =
                 |value: &Value| matches!(value.of_type.id(), Some(Id::Text | Id::Bytes | Id::Uuid));
-            return values.iter().any(|value| may_be_token(value) && !value.is_in_key(key, 1));
+            return values.iter().any(|value| may_be_token(value) && !value.is_in_key(&key, 1));
         }
         // The check cannot follow `token.expose()`, but sees that the key is computed from `token`.
         let Some(code) = used.refused.get(column).filter(|_| key.contains('(')) else { return false };
-        words(code).any(|name| words(key).any(|word| word == name) && !key.contains(&format!("{{{name}}}")))
+        let is_shown = |part: &str| key.contains(&format!("{{{part}}}"));
+        !is_shown(&without_readable_methods(code))
+            && words(code).any(|name| words(&key).any(|word| word == name) && !is_shown(name))
     }
+}
+
+/// `email` for `&email.trim().to_lowercase()`. Such a key still shows its argument.
+fn without_readable_methods(code: &str) -> String {
+    let code = code.replace([' ', '\n', '&'], "");
+    let methods = CHANGE_CASE.iter().chain(&KEEP_TEXT);
+    methods.fold(code, |code, method| code.replace(&format!(".{method}()"), ""))
 }
 
 fn words(code: &str) -> impl Iterator<Item = &str> {

@@ -94,7 +94,7 @@ impl ColumnType {
         }
     }
 
-    fn is_integer(self) -> bool {
+    pub(crate) fn is_integer(self) -> bool {
         matches!(self, Self::PlainInteger | Self::AutoIncrement | Self::OtherInteger)
     }
 }

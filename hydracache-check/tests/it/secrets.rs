@@ -45,3 +45,8 @@ fn its_reason_is_the_key() {
 fn a_tag_that_has_the_token_is_surplus() {
     assert_contains(&listed(program("released/v0_1_29"), "surplus tags"), "withdraw (`passes.code:{code}`)");
 }
+
+#[test]
+fn a_key_that_shows_its_value_makes_no_secret() {
+    assert_eq!(listed(program("released/readable_keys"), "surplus tags"), "");
+}

@@ -6,13 +6,13 @@ use syn::punctuated::Punctuated;
 use syn::{BinOp, Expr, Lit, Stmt, Token};
 
 use super::scope::Scope;
-use crate::source::{FunctionId, last_word, name_of, read_text, text_of_literal, ungrouped, words};
+use crate::source::{
+    FunctionId, KEEP_TEXT, last_word, name_of, read_text, text_of_literal, ungrouped, words,
+};
 use crate::tokens::HOLE;
 
 /// Constants can refer to each other in a cycle, in code that is not compiled.
 const MAX_NESTED_CONSTANTS: usize = 8;
-
-const CONVERSIONS: [&str; 7] = ["to_string", "to_owned", "into", "as_str", "as_ref", "clone", "trim"];
 
 impl Scope<'_> {
     pub(super) fn text_of(&self, expr: &Expr) -> Option<String> {
@@ -149,7 +149,7 @@ pub(super) fn without_conversions(expr: &Expr) -> &Expr {
     let expr = ungrouped(expr);
     match expr {
         Expr::Reference(syn::ExprReference { expr: inner, .. }) => without_conversions(inner),
-        Expr::MethodCall(call) if call.args.is_empty() && CONVERSIONS.contains(&&*name_of(&call.method)) => {
+        Expr::MethodCall(call) if call.args.is_empty() && KEEP_TEXT.contains(&&*name_of(&call.method)) => {
             without_conversions(&call.receiver)
         }
         Expr::Call(call)
