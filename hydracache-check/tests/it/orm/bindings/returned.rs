@@ -39,6 +39,10 @@ fn a_plain_query_of_diesel_returns_its_rows() {
             "returns all of posts:result.*.code by topic_id",
         ),
         ("Result<Vec<Shifted>> { OF_TOPIC.select((posts::id,)).load(c) }", ""),
+        (
+            "Result<Vec<i64>> { Ok(OF_TOPIC.order(posts::rank).first::<Post>(c).optional()?.into_iter().map(|row| row.id).collect()) }",
+            "",
+        ),
         ("Result<Vec<ByHand>> { OF_TOPIC.load(c) }", ""),
         ("Result<Vec<Post>> { posts::table.load(c) }", ""),
         ("Result<Vec<Post>> { OF_TOPIC.filter(can_see(posts::id)).load(c) }", ""),
@@ -107,6 +111,10 @@ fn a_plain_query_of_sea_orm_returns_its_rows() {
         (
             "Result<Option<(topic::Model, Option<post::Model>)>> { topic::Entity::find_by_id(a).find_also_related(Post).one(db).await }",
             "returns page of topics:result.0.id by id",
+        ),
+        (
+            "Result<Vec<i64>> { Ok(OF_TOPIC.order_by_asc(Column::Code).one(db).await?.into_iter().map(|row| row.id).collect()) }",
+            "",
         ),
         ("Result<Vec<post::Model>> { OF_TOPIC.group_by(Column::Editor).all(db).await }", ""),
     ];
