@@ -15,7 +15,10 @@ fn with_diesel(function: &str) -> String {
 fn with_sea_orm(function: &str) -> String {
     let types = "#[derive(FromQueryResult)] struct Line { id: i64, forum: i64 }";
     let function = function.replace("OF_TOPIC", "Post::find().filter(Column::TopicId.eq(a))");
-    facts(&format!("{} {types} async fn f(a: i64) -> {function}", sea_orm::TYPES), &["returns"])
+    facts(
+        &format!("{} {types} async fn f(a: i64, maybe: Option<i64>) -> {function}", sea_orm::TYPES),
+        &["returns"],
+    )
 }
 
 #[test]
@@ -115,6 +118,14 @@ fn a_plain_query_of_sea_orm_returns_its_rows() {
         (
             "Result<Vec<i64>> { Ok(OF_TOPIC.order_by_asc(Column::Code).one(db).await?.into_iter().map(|row| row.id).collect()) }",
             "",
+        ),
+        (
+            "Result<Option<post::Model>> { Post::find().filter(Column::Code.eq(a)).one(db).await }",
+            "returns all of posts:result.id by code",
+        ),
+        (
+            "Result<Option<post::Model>> { Post::find().filter(Column::Code.eq(maybe)).one(db).await }",
+            "returns page of posts:result.id by code",
         ),
         ("Result<Vec<post::Model>> { OF_TOPIC.group_by(Column::Editor).all(db).await }", ""),
     ];
