@@ -176,3 +176,12 @@ fn an_id_that_a_helpers_condition_makes_doubtful_is_only_listed() {
     let summary = Checkout::of("letters", &code, &[]).check().unwrap();
     assert_contains(&summary, "letter (after retitle; the fix mode covers it)");
 }
+
+#[test]
+fn a_query_that_does_not_parse_widens_only_its_own_tables() {
+    let load =
+        r#"fn load() { query("select title from offers"); query("select count from clicks where ) ("); }"#;
+    let project = Project::with_store(&format!("{load} {HIDE}"), "");
+    assert_contains(&listed(project.with_offers(), "not understood"), "all columns of its tables count");
+    assert_eq!(listed(project.with_offers(), "may be stale"), "");
+}
