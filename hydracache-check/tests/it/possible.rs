@@ -185,3 +185,17 @@ fn a_query_that_does_not_parse_widens_only_its_own_tables() {
     assert_contains(&listed(project.with_offers(), "not understood"), "all columns of its tables count");
     assert_eq!(listed(project.with_offers(), "may be stale"), "");
 }
+
+#[test]
+fn the_fix_mode_asks_about_a_possible_gap_that_it_cannot_cover() {
+    let store = r#"fn load() { text() + " order by hidden" } fn text() -> String { "select title from offers".into() }
+        fn main() { query("update offers set hidden = 1").execute(db); }"#;
+    let with_other_fix =
+        format!(r#"{store} fn f() {{ query("update offers set title = 'a'").execute(db); }}"#);
+    for store in [store, &with_other_fix] {
+        let report = Checkout::of("offers", OFFERS, &[("store/lib.rs", store)]).fix().unwrap_err();
+        assert_contains(&report, "this is only possible, so only the fix mode asks");
+        assert_contains(&report, "an attribute on `main` would invalidate only at the program's end");
+    }
+    Checkout::of("offers", OFFERS, &[("store/lib.rs", store)]).check().unwrap();
+}
