@@ -93,6 +93,14 @@ fn a_part_in_a_group_of_tasks_is_not_followed() {
     assert_eq!(stale_with("tasks.spawn(async move { part(1) });"), "f>offer");
     assert_eq!(stale_with("thread::scope(|scope| scope.spawn(|| part(1)).join());"), "f>offer");
     assert_eq!(stale_with("Handle::current().spawn(async move { part(1) }).await"), "f>offer");
+    assert_eq!(
+        stale_with("let task = Handle::current().spawn(async move { part(1) }); task.await"),
+        "f>offer"
+    );
+    assert_contains(
+        &stale_with("let task = Handle::current().spawn(async move { part(1) }); keep(task);"),
+        "offer (after f",
+    );
     for handle in ["Handle::current()", "let tasks: Handle = get(); tasks", "runtime.handle()"] {
         assert_contains(&stale_with(&format!("{handle}.spawn(async move {{ part(1) }});")), "offer (after f");
     }
