@@ -164,12 +164,23 @@ fn the_fix_mode_asks_about_such_a_read_until_an_exception_answers() {
         r#"fn add_and_read() { query("select id from offers"); query("delete from offers").execute(db); }"#,
     );
     let report = Checkout::of("offers", OFFERS, &[store]).fix().unwrap_err();
-    assert_contains(&report, "a hit skips the write in `position`");
+    assert_contains(&report, "a hit skips the write in `position`\n");
     assert_contains(&report, r#"add `.allow_pair("position", "position", "why")` to the check"#);
     for answer in ["pair position position", "write add_and_read", "read position"] {
         let summary = Checkout::of("offers", OFFERS, &[store, ("exception.txt", answer)]).fix().unwrap();
         assert!(!summary.contains("on a miss") && !summary.contains("not needed"), "{summary}");
     }
+}
+
+#[test]
+fn an_exception_for_its_table_or_column_answers_too() {
+    let store =
+        r#"fn add_and_read() { query("select id from offers"); query("update clicks set count = 1"); }"#;
+    let project = Project::with_store(store, "");
+    let writers = |check| listed(check, "writes only on a miss");
+    assert_eq!(writers(project.with_offers().allow_table("clicks", "why")), "");
+    assert_eq!(writers(project.with_offers().allow_column("clicks.count", "why")), "");
+    assert_eq!(writers(project.with_offers().allow_column("clicks.offer_id", "why")), "position");
 }
 
 #[test]
