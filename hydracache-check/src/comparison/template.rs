@@ -1,10 +1,8 @@
 //! A tag with one placeholder.
 
-use syn::visit::Visit;
-
 use crate::queries::bindings::{RESULT, Value};
 use crate::source::options::{accepts_tags, is_loop, options};
-use crate::source::{Function, FunctionId, Source, name_of, strings_in};
+use crate::source::{Function, FunctionId, Searchable, Source, name_of, strings_in};
 
 /// `user:{id}:orders` has `user:`, `id` and `:orders`.
 #[derive(Clone, Copy)]
@@ -66,15 +64,14 @@ impl<'a> Template<'a> {
 
     /// Whether the placeholder is an argument or its field, and not a method or the variable of a loop.
     pub(super) fn is_argument_of(self, function: &Function) -> bool {
-        let mut names = Names(vec!["self".to_owned()]);
-        function.signature.iter().flat_map(|own| &own.inputs).for_each(|input| names.visit_fn_arg(input));
-        self.is_plain() && names.0.iter().any(|name| self.path().next() == Some(name))
+        let mut names = function.inputs().flat_map(Searchable::declared_variables).chain(["self".to_owned()]);
+        self.is_plain() && names.any(|name| self.path().next() == Some(&name))
     }
 
     /// The position of the parameter that the placeholder is, or is a field of.
     pub(super) fn position_in(self, function: &Function) -> Option<usize> {
         let first = self.path().next().filter(|_| self.is_plain())?;
-        function.signature.iter().flat_map(|own| &own.inputs).position(|input| match input {
+        function.inputs().position(|input| match input {
             syn::FnArg::Typed(typed) => {
                 matches!(&*typed.pat, syn::Pat::Ident(own) if name_of(&own.ident) == first)
             }
@@ -84,13 +81,5 @@ impl<'a> Template<'a> {
 
     fn is_plain(self) -> bool {
         !self.placeholder.contains('(')
-    }
-}
-
-struct Names(Vec<String>);
-
-impl Visit<'_> for Names {
-    fn visit_pat_ident(&mut self, variable: &syn::PatIdent) {
-        self.0.push(name_of(&variable.ident));
     }
 }

@@ -8,9 +8,9 @@ use std::ptr;
 
 use foldhash::HashMap;
 use syn::visit::{self, Visit};
-use syn::{BinOp, Expr, ExprMethodCall, Ident, Member, Pat, Stmt};
+use syn::{BinOp, Expr, ExprMethodCall, Ident, Pat, Stmt};
 
-use crate::source::{Function, is_written_out, last_word, name_of, ungrouped};
+use crate::source::{Function, is_written_out, last_word, name_of, name_of_member, ungrouped};
 
 #[derive(Default)]
 pub(super) struct Variables<'a> {
@@ -90,11 +90,7 @@ impl<'a> Variables<'a> {
             }
             Expr::Field(field) => {
                 let (variable, outer) = self.owner_of(&field.base)?;
-                let own = match &field.member {
-                    Member::Named(name) => name_of(name),
-                    Member::Unnamed(position) => position.index.to_string(),
-                };
-                Some((variable, outer.or(Some(own))))
+                Some((variable, outer.or(Some(name_of_member(&field.member)))))
             }
             Expr::Index(syn::ExprIndex { expr, .. }) | Expr::Unary(syn::ExprUnary { expr, .. }) => {
                 self.owner_of(expr)

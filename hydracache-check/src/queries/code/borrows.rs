@@ -1,6 +1,5 @@
 //! Finds the variables whose connection an expression may contain.
 
-use syn::visit::Visit;
 use syn::{Expr, ExprCall, Pat};
 
 use crate::source::{name_of, ungrouped, words};
@@ -37,15 +36,5 @@ pub(super) fn variable_of(pattern: &Pat) -> Option<String> {
         Pat::Ident(variable) => Some(name_of(&variable.ident)),
         Pat::Type(typed) => variable_of(&typed.pat),
         _ => None,
-    }
-}
-
-/// The variables in the patterns that it has visited.
-#[derive(Default)]
-pub(super) struct Declared(pub(super) Vec<String>);
-
-impl Visit<'_> for Declared {
-    fn visit_pat_ident(&mut self, variable: &syn::PatIdent) {
-        self.0.push(name_of(&variable.ident));
     }
 }

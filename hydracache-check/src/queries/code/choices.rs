@@ -2,13 +2,11 @@
 //!
 //! A hole in its place would make all columns count, although each variant is in the source.
 
-use syn::visit::Visit;
 use syn::{Block, Expr, Stmt};
 
-use super::borrows::Declared;
 use super::picks::Picks;
 use super::scope::Scope;
-use crate::source::last_word;
+use crate::source::{Searchable, last_word};
 use crate::tokens::HOLE;
 
 /// Each variant is parsed, and each choice multiplies their number.
@@ -48,10 +46,9 @@ impl Scope<'_> {
 
     pub(super) fn text_of_choice(&self, choice: &Expr) -> Option<String> {
         self.picks.borrow().as_ref()?;
-        let mut declared = Declared::default();
-        declared.visit_expr(choice);
+        let declared = choice.declared_variables();
         // After `Some(order) =>`, that name no longer means the string that the scope has for it.
-        if self.variables.iter().any(|variable| variable.is_string() && declared.0.contains(&variable.name)) {
+        if self.variables.iter().any(|variable| variable.is_string() && declared.contains(&variable.name)) {
             return None;
         }
         let mut branches = Vec::new();

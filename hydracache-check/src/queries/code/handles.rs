@@ -78,7 +78,7 @@ pub(super) fn positions_of(connections: &Names, scope: &Scope) -> BTreeSet<usize
                 .iter()
                 .any(|own| own.name == name && has_type(&own.types, |name| name == "GenericClient"))
     };
-    let inputs = scope.function.signature.iter().flat_map(|signature| &signature.inputs).enumerate();
+    let inputs = scope.function.inputs().enumerate();
     inputs
         .filter(
             |(_, input)| matches!(input, FnArg::Typed(typed) if variable_of(&typed.pat).is_some_and(fits)),

@@ -44,7 +44,7 @@ pub(super) fn declare_helpers(
 
 fn is_generic_over_table(function: &Function) -> bool {
     let scope = Scope::of_function(function);
-    let mut inputs = function.signature.iter().flat_map(|signature| &signature.inputs);
+    let mut inputs = function.inputs();
     scope.has_table_parameter()
         || inputs.any(|input| matches!(input, FnArg::Typed(typed) if scope.is_of_any_table(&typed.ty)))
 }

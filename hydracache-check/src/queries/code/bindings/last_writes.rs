@@ -5,10 +5,10 @@
 
 use proc_macro2::{TokenStream, TokenTree};
 use syn::visit::{self, Visit};
-use syn::{Expr, ExprMethodCall, Ident, Pat, Stmt};
+use syn::{Expr, ExprMethodCall, Ident, Stmt};
 
 use super::without_errors;
-use crate::source::{last_word, macro_contents, wrapped_in};
+use crate::source::{Searchable, last_word, macro_contents, name_of, wrapped_in};
 
 const HARMLESS_MACROS: [&str; 9] =
     ["debug", "eprintln", "error", "format", "info", "println", "trace", "vec", "warn"];
@@ -63,19 +63,7 @@ fn is_variable(expr: &Expr, name: &Ident) -> bool {
 
 /// Whether the statement is a `let` with this variable in its pattern.
 pub(super) fn declares(statement: &Stmt, name: &Ident) -> bool {
-    struct Declared<'a>(&'a Ident, bool);
-
-    impl Visit<'_> for Declared<'_> {
-        fn visit_pat(&mut self, pattern: &Pat) {
-            self.1 |= matches!(pattern, Pat::Ident(variable) if variable.ident == *self.0);
-            visit::visit_pat(self, pattern);
-        }
-    }
-
-    let Stmt::Local(local) = statement else { return false };
-    let mut declared = Declared(name, false);
-    declared.visit_pat(&local.pat);
-    declared.1
+    matches!(statement, Stmt::Local(local) if local.pat.declared_variables().contains(&name_of(name)))
 }
 
 #[derive(Default)]

@@ -7,12 +7,12 @@ use syn::{Expr, ExprMethodCall, ExprStruct, FnArg, GenericArgument, Ident, Membe
 
 use super::last_writes::{is_last, leaves_early};
 use super::returned::{declaration_of, is_fixed, success_type};
-use super::types::{first_argument, name_of_member};
+use super::types::first_argument;
 use super::{start_of, without_errors};
 use crate::queries::bindings::{ELEMENT, RESULT, Type, Value};
 use crate::queries::code::scope::Scope;
 use crate::queries::outcome::Outcome;
-use crate::source::{last_word, name_of, ungrouped, words, wrapped_in};
+use crate::source::{last_word, name_of, name_of_member, ungrouped, words, wrapped_in};
 
 /// The methods that turn a missing row into an error or a panic.
 const ABSENCE_ADAPTERS: [&str; 4] = ["expect", "ok_or", "ok_or_else", "unwrap"];

@@ -14,7 +14,7 @@ pub(in crate::queries::code) type Held = Vec<(String, Value)>;
 impl Scope<'_> {
     /// Gives the declared parameters their values.
     pub(in crate::queries::code) fn hold_arguments(&mut self) {
-        let parameters = self.function.signature.iter().flat_map(|signature| &signature.inputs);
+        let parameters = self.function.inputs();
         let mut held = Held::new();
         for (position, parameter) in parameters.enumerate() {
             held.extend(self.held_by_parameter(position, parameter).unwrap_or_default());

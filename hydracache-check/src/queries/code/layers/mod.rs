@@ -5,12 +5,10 @@
 mod lookups;
 
 use syn::spanned::Spanned;
-use syn::visit::Visit;
 use syn::{Expr, ExprMethodCall, FnArg, GenericArgument, Type};
 
 use self::lookups::{TaskLocal, ends_with_lookup, is_lookup, task_locals};
 use super::bindings::{sqlx_name, start_of};
-use super::borrows::Declared;
 use super::connections::Connections;
 use super::fields::Fields;
 use super::scope::{Scope, Types, Variable, has_type};
@@ -18,7 +16,7 @@ use super::strings::function_called_by;
 use crate::queries::completion::{Connection, QueryOn, Shared};
 use crate::queries::drivers;
 use crate::queries::effects::Names;
-use crate::source::{ModuleId, Source, last_word, line_of, name_of, ungrouped};
+use crate::source::{ModuleId, Searchable, Source, last_word, line_of, name_of, ungrouped};
 
 /// What is known about all functions.
 #[derive(Default)]
@@ -50,13 +48,12 @@ impl<'a> Sharing<'a> {
     /// `scope` must have only the parameters.
     pub(super) fn of(scope: &'a Scope<'a>, layers: &'a Layers, connections: &'a Connections) -> Self {
         let mut variables = Vec::new();
-        for (position, input) in scope.function.signature.iter().flat_map(|own| &own.inputs).enumerate() {
-            let mut declared = Declared::default();
-            match input {
-                FnArg::Typed(typed) => declared.visit_pat(&typed.pat),
-                FnArg::Receiver(_) => declared.0.push("self".to_owned()),
-            }
-            variables.extend(declared.0.into_iter().map(|name| (name, Some(position))));
+        for (position, input) in scope.function.inputs().enumerate() {
+            let declared = match input {
+                FnArg::Typed(typed) => typed.pat.declared_variables(),
+                FnArg::Receiver(_) => vec!["self".to_owned()],
+            };
+            variables.extend(declared.into_iter().map(|name| (name, Some(position))));
         }
         Self { scope, layers, connections, variables, queries: Names::new(), found: Shared::default() }
     }
@@ -70,19 +67,17 @@ impl<'a> Sharing<'a> {
             }
             parameter = parameter.filter(|_| !self.is_plain(&self.scope.types_in(module, &typed.ty)));
         }
-        let mut declared = Declared::default();
-        declared.visit_pat(pattern);
+        let declared = pattern.declared_variables();
         if self.is_query(value) {
-            self.queries.extend(declared.0.iter().cloned());
+            self.queries.extend(declared.iter().cloned());
         }
-        self.variables.extend(declared.0.into_iter().map(|name| (name, parameter)));
+        self.variables.extend(declared.into_iter().map(|name| (name, parameter)));
     }
 
     /// A route may be a closure, as in `|work, id| rename(work, id)`.
     pub(super) fn add_closure(&mut self, closure: &syn::ExprClosure) {
-        let mut inputs = Declared::default();
-        closure.inputs.iter().for_each(|input| inputs.visit_pat(input));
-        self.variables.extend(inputs.0.into_iter().map(|name| (name, Some(Shared::OF_CLOSURE))));
+        let inputs = closure.inputs.iter().flat_map(Searchable::declared_variables);
+        self.variables.extend(inputs.map(|name| (name, Some(Shared::OF_CLOSURE))));
     }
 
     pub(super) fn add_path(&mut self, path: &syn::Path) {
@@ -219,8 +214,7 @@ impl<'a> Sharing<'a> {
     /// Whether a layer may have made the parameter for one request, and its type shows no database.
     fn is_unknown(&self, position: usize) -> bool {
         let scope = self.scope;
-        let input = scope.function.signature.as_ref().and_then(|own| own.inputs.iter().nth(position));
-        let Some(FnArg::Typed(typed)) = input else { return false };
+        let Some(FnArg::Typed(typed)) = scope.function.inputs().nth(position) else { return false };
         // A framework passes each argument by value.
         let Type::Path(named) = &*typed.ty else { return false };
         if matches!(

@@ -1,11 +1,10 @@
 //! A call with the values of its arguments.
 
 use syn::Expr;
-use syn::visit::Visit;
 
 use crate::queries::orm::catalog::is_connection_type;
 use crate::queries::orm::value::Value;
-use crate::source::{ItemPath, name_of};
+use crate::source::{ItemPath, Searchable};
 
 pub(crate) struct Call<'a> {
     pub(crate) name: &'a str,
@@ -71,11 +70,7 @@ impl Method<'_> {
 
     /// Whether an identifier in the first argument passes `test`.
     pub(crate) fn has_word(&self, test: impl Fn(&str) -> bool) -> bool {
-        let mut words = Words::default();
-        if let Some(first) = self.syntax.first() {
-            words.visit_expr(first);
-        }
-        words.0.iter().any(|word| test(word))
+        self.syntax.first().is_some_and(|first| first.names().iter().any(|word| test(word)))
     }
 }
 
@@ -86,13 +81,4 @@ fn is_connection_name(name: &str) -> bool {
         last,
         "db" | "database" | "con" | "conn" | "connection" | "tx" | "trx" | "txn" | "transaction" | "pool"
     )
-}
-
-#[derive(Default)]
-struct Words(Vec<String>);
-
-impl Visit<'_> for Words {
-    fn visit_ident(&mut self, word: &syn::Ident) {
-        self.0.push(name_of(word));
-    }
 }

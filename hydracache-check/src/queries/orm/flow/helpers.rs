@@ -36,7 +36,7 @@ impl Flow<'_> {
         arguments: &[Value],
     ) -> Vec<Option<TableId>> {
         let scope = Scope::of_function(callee.function);
-        let inputs = callee.function.signature.iter().flat_map(|signature| &signature.inputs);
+        let inputs = callee.function.inputs();
         let mut types = types.to_vec();
         let mut tables = Vec::new();
         for (input, argument) in inputs.zip(arguments) {

@@ -90,7 +90,7 @@ impl<'a> Flow<'a> {
     /// Like `run`, with a given value for `self`.
     pub(crate) fn run_on(&mut self, receiver: Value) -> Value {
         self.variables.push(("self".to_owned(), receiver));
-        for input in self.function.signature.iter().flat_map(|signature| &signature.inputs) {
+        for input in self.function.inputs() {
             if let FnArg::Typed(parameter) = input {
                 self.bind(&parameter.pat, self.catalog.value_of_type(self.scope, &parameter.ty));
             }

@@ -9,14 +9,12 @@ mod column_options;
 mod terms;
 mod walk;
 
-use syn::visit::{self, Visit};
-
 use self::builders::Kind;
 use self::walk::{History, Walk};
 use super::is_declaration;
 use crate::queries::orm::catalog::Catalog;
 use crate::schema::{Action, Reference, Schema};
-use crate::source::{Function, FunctionId, Source, macro_contents, words};
+use crate::source::{Function, FunctionId, Macros, Searchable, Source};
 
 /// Whether the program may build its schema with sea-query.
 pub(crate) fn has_migrations(source: &Source) -> bool {
@@ -54,7 +52,8 @@ fn in_order(source: &Source) -> Vec<(FunctionId, bool)> {
     let mut listed = Vec::new();
     for id in methods(source, "MigratorTrait", "migrations") {
         let migrator = &source.functions[id];
-        listed.extend(paths_in(migrator).iter().flat_map(|path| source.resolve(migrator.module, path)));
+        let paths = migrator.body.paths(Macros::Parsed);
+        listed.extend(paths.iter().flat_map(|path| source.resolve(migrator.module, path)));
     }
     let mut all = Vec::new();
     for id in methods(source, "MigrationTrait", "up") {
@@ -71,26 +70,7 @@ fn builds_key(function: &Function) -> bool {
     let is_of_key = |path: &Vec<String>| {
         Kind::of(path) == Some(Kind::AddKey) || path.iter().any(|word| word == "ForeignKeyAction")
     };
-    !is_declaration(function) && paths_in(function).iter().any(is_of_key)
-}
-
-fn paths_in(function: &Function) -> Vec<Vec<String>> {
-    struct Paths(Vec<Vec<String>>);
-
-    impl Visit<'_> for Paths {
-        fn visit_path(&mut self, path: &syn::Path) {
-            self.0.push(words(path));
-            visit::visit_path(self, path);
-        }
-
-        fn visit_macro(&mut self, call: &syn::Macro) {
-            macro_contents(call).0.iter().for_each(|statement| self.visit_stmt(statement));
-        }
-    }
-
-    let mut paths = Paths(Vec::new());
-    paths.visit_block(&function.body);
-    paths.0
+    !is_declaration(function) && function.body.paths(Macros::Parsed).iter().any(is_of_key)
 }
 
 /// The history is applied to an empty schema, because the real one already has the migrations' strings. So a

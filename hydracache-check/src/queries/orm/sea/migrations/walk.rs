@@ -91,7 +91,7 @@ impl<'a> Walk<'a> {
         self.stack.push(function);
         let outer = mem::take(&mut self.variables);
         let mut arguments = arguments.into_iter();
-        for input in function.signature.iter().flat_map(|signature| &signature.inputs) {
+        for input in function.inputs() {
             let argument = arguments.next().unwrap_or_default();
             if let FnArg::Typed(parameter) = input {
                 self.bind(&parameter.pat, &argument);
