@@ -268,7 +268,7 @@ impl Search<'_> {
     }
 }
 
-fn child(parent: &[String], name: &str) -> ItemPath {
+pub(super) fn child(parent: &[String], name: &str) -> ItemPath {
     let mut path = parent.to_vec();
     path.push(name.to_owned());
     path

@@ -1,8 +1,8 @@
 //! Finds the variables whose connection an expression may contain.
 
-use syn::{Expr, ExprCall, Pat};
+use syn::{Expr, Pat};
 
-use crate::source::{name_of, ungrouped, words};
+use crate::source::{called_path, name_of, ungrouped, words};
 
 /// `tx` for `&mut *tx`, `tx.acquire().await?` and `Users::new(&mut tx)`, and `work` for `&work.tx`.
 pub(super) fn variables_in(expr: &Expr) -> Vec<String> {
@@ -21,14 +21,13 @@ pub(super) fn variables_in(expr: &Expr) -> Vec<String> {
         Expr::MethodCall(call) if name_of(&call.method).starts_with("last_insert") => Vec::new(),
         Expr::MethodCall(call) if call.args.is_empty() => variables_in(&call.receiver),
         Expr::Struct(built) => built.fields.iter().flat_map(|field| variables_in(&field.expr)).collect(),
-        Expr::Call(call) if is_constructor(call) => call.args.iter().flat_map(variables_in).collect(),
+        Expr::Call(call) if is_constructor(expr) => call.args.iter().flat_map(variables_in).collect(),
         _ => Vec::new(),
     }
 }
 
-fn is_constructor(call: &ExprCall) -> bool {
-    let Expr::Path(callee) = &*call.func else { return false };
-    words(&callee.path).iter().any(|word| word.starts_with(char::is_uppercase))
+fn is_constructor(call: &Expr) -> bool {
+    called_path(call).is_some_and(|path| words(path).iter().any(|word| word.starts_with(char::is_uppercase)))
 }
 
 pub(super) fn variable_of(pattern: &Pat) -> Option<String> {

@@ -4,7 +4,7 @@
 
 use std::collections::BTreeSet;
 
-use syn::{Expr, FnArg, Signature, Type};
+use syn::{Expr, FnArg, Type};
 
 use super::bindings::{sqlx_name, start_of};
 use super::borrows::variable_of;
@@ -26,12 +26,9 @@ pub(super) enum Holds {
 }
 
 impl Handles {
-    pub(super) fn add_parameter(&mut self, name: &str, signature: Option<&Signature>) {
-        let is_exclusive = signature.into_iter().flat_map(|own| &own.inputs).any(|input| {
-            matches!(input, FnArg::Typed(typed)
-                if matches!(&*typed.ty, Type::Reference(lent) if lent.mutability.is_some())
-                    && variable_of(&typed.pat).is_some_and(|own| own == name))
-        });
+    pub(super) fn add_parameter(&mut self, name: &str, scope: &Scope) {
+        let is_exclusive =
+            matches!(scope.type_of_parameter(name), Some(Type::Reference(lent)) if lent.mutability.is_some());
         self.0.push((name.to_owned(), if is_exclusive { Holds::Exclusive } else { Holds::Value }));
     }
 

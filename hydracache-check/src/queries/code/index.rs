@@ -64,15 +64,12 @@ impl<'a> Index<'a> {
             names: source.functions.iter().map(|function| &*function.name).chain(source.aliases()).collect(),
             modules: source.modules.iter().flat_map(|module| &module.path).map(String::as_str).collect(),
         };
-        for (id, module) in source.modules.iter().enumerate() {
-            for item in &module.items {
-                index.add_type(id, item);
-            }
+        for (path, declaration) in source.types() {
+            index.types_by_name.entry(path[path.len() - 1].clone()).or_default().push(path.clone());
+            index.types.insert(path, declaration);
         }
-        for (id, module) in source.modules.iter().enumerate() {
-            for item in &module.items {
-                index.add_traits(id, item);
-            }
+        for (module, item) in source.items() {
+            index.add_traits(module, item);
         }
         for (id, function) in source.functions.iter().enumerate() {
             index.add_function(id, function);
@@ -129,19 +126,6 @@ impl<'a> Index<'a> {
         if !is_placed {
             insert(&mut self.unplaced_members, parent_name, &function.name, id);
         }
-    }
-
-    fn add_type(&mut self, module: ModuleId, item: &'a Item) {
-        let name = match item {
-            Item::Struct(item) => name_of(&item.ident),
-            Item::Enum(item) => name_of(&item.ident),
-            Item::Type(item) => name_of(&item.ident),
-            Item::Trait(item) => name_of(&item.ident),
-            _ => return,
-        };
-        let path = [self.source.modules[module].path.clone(), vec![name.clone()]].concat();
-        self.types_by_name.entry(name).or_default().push(path.clone());
-        self.types.insert(path, (module, item));
     }
 
     fn add_traits(&mut self, module: ModuleId, item: &Item) {

@@ -5,7 +5,7 @@ use syn::{Expr, ExprMethodCall, GenericArgument, Type};
 use super::scope::{Scope, has_type};
 use super::text::{arguments, without_conversions};
 use crate::queries::effects::Invalidation::{self, Collection, Row, Tag, Trusted};
-use crate::source::{ItemPath, last_word, name_of, words};
+use crate::source::{ItemPath, called_path, name_of, words};
 
 impl Scope<'_> {
     /// Empty unless the call is one of HydraCache's invalidations.
@@ -79,13 +79,10 @@ impl Scope<'_> {
     fn function_of_key(&self, key: &Expr) -> Option<Vec<Invalidation>> {
         let functions = match without_conversions(key) {
             Expr::MethodCall(call) if call.method == "key" => self.handles_of(&call.receiver),
-            Expr::Call(call) => match &*call.func {
-                Expr::Path(callee) if last_word(&callee.path) == "key" => {
-                    self.handles_at(words(&callee.path).split_last()?.1)
-                }
+            other => match &words(called_path(other)?)[..] {
+                [handle @ .., name] if name == "key" => self.handles_at(handle),
                 _ => return None,
             },
-            _ => return None,
         };
         if functions.is_empty() {
             None

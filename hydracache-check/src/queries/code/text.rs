@@ -7,7 +7,7 @@ use syn::{BinOp, Expr, Lit, Stmt, Token};
 
 use super::scope::Scope;
 use crate::source::{
-    FunctionId, KEEP_TEXT, last_word, name_of, read_text, text_of_literal, ungrouped, words,
+    FunctionId, KEEP_TEXT, called_path, last_word, name_of, read_text, text_of_literal, ungrouped, words,
 };
 use crate::tokens::HOLE;
 
@@ -164,8 +164,6 @@ pub(super) fn without_conversions(expr: &Expr) -> &Expr {
 
 /// `String` for `String::from(..)` and `String::new()`.
 pub(super) fn constructed_type(expr: &Expr) -> Option<String> {
-    let Expr::Call(call) = expr else { return None };
-    let Expr::Path(callee) = &*call.func else { return None };
-    let mut path = words(&callee.path);
+    let mut path = words(called_path(expr)?);
     if matches!(&*path.pop()?, "new" | "from") { path.pop() } else { None }
 }

@@ -4,7 +4,7 @@ use syn::Expr;
 
 use crate::queries::bindings::{Conversion, Id, Type, Value};
 use crate::queries::id_types::is_lossless;
-use crate::source::words;
+use crate::source::{arguments_of, called_path, words};
 
 /// The program's own types may have any method with these names, so only `clone` counts for them.
 pub(super) fn after_method(value: Value, method: &str) -> Option<Value> {
@@ -35,10 +35,8 @@ pub(super) fn cast(value: Value, target: Type) -> Option<Value> {
 
 /// `i64` and `id` for `i64::from(id)`.
 pub(super) fn argument_of_from(expr: &Expr) -> Option<(String, &Expr)> {
-    let Expr::Call(call) = expr else { return None };
-    let Expr::Path(callee) = &*call.func else { return None };
-    match &words(&callee.path)[..] {
-        [target, method] if method == "from" => Some((target.clone(), call.args.first()?)),
+    match &words(called_path(expr)?)[..] {
+        [target, method] if method == "from" => Some((target.clone(), arguments_of(expr).first()?)),
         _ => None,
     }
 }

@@ -11,7 +11,7 @@ use crate::queries::code::calls::{Callees, Usage};
 use crate::queries::code::scope::Scope;
 use crate::queries::code::text::{arguments, without_conversions};
 use crate::queries::drivers;
-use crate::source::{last_word, name_of, words, wrapped_in};
+use crate::source::{called_path, last_word, name_of, words, wrapped_in};
 use crate::tokens::HOLE;
 
 /// The expression that takes the string: `query(..)` in `query(..).bind(id)`.
@@ -27,12 +27,8 @@ pub(in crate::queries::code) fn start_of(expr: &Expr) -> &Expr {
 /// The name of the function or macro of sqlx, if the expression calls one.
 pub(in crate::queries::code) fn sqlx_name(start: &Expr) -> Option<String> {
     let (path, suffixes) = match start {
-        Expr::Call(call) => match &*call.func {
-            Expr::Path(callee) => (&callee.path, &[][..]),
-            _ => return None,
-        },
         Expr::Macro(call) => (&call.mac.path, &["_file", "_unchecked"][..]),
-        _ => return None,
+        _ => (called_path(start)?, &[][..]),
     };
     let name = last_word(path);
     if !name.starts_with("query") {
@@ -100,8 +96,7 @@ impl Scope<'_> {
             Expr::MethodCall(call) => self.text_before_list(call, usage),
             _ if sqlx_name(start).is_none() => None,
             Expr::Call(call) if call.args.len() == 1 && self.variable(&call.func).is_none() => {
-                let Expr::Path(callee) = &*call.func else { return None };
-                if !self.functions_at(&words(&callee.path), None).is_empty() {
+                if !self.functions_at(&words(called_path(start)?), None).is_empty() {
                     return None;
                 }
                 self.text_of(wrapped_in(&call.args[0], "AssertSqlSafe").unwrap_or(&call.args[0]))

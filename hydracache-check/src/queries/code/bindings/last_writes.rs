@@ -3,12 +3,11 @@
 //! A function that ends without a result does not invalidate `{result}`, although its row may exist. That
 //! happens after an error, a panic, or a cancellation at an `.await`.
 
-use proc_macro2::{TokenStream, TokenTree};
 use syn::visit::{self, Visit};
 use syn::{Expr, ExprMethodCall, Ident, Stmt};
 
 use super::without_errors;
-use crate::source::{Searchable, last_word, macro_contents, name_of, wrapped_in};
+use crate::source::{Searchable, identifiers, last_word, macro_contents, name_of, wrapped_in};
 
 const HARMLESS_MACROS: [&str; 9] =
     ["debug", "eprintln", "error", "format", "info", "println", "trace", "vec", "warn"];
@@ -122,17 +121,10 @@ impl Visit<'_> for Findings<'_> {
         let is_harmless = HARMLESS_MACROS.contains(&&*last_word(&call.path));
         self.may_fail |= !is_harmless;
         // Parsing is slow, and the contents of most other macros cannot add a finding.
-        if is_harmless || mentions(call.tokens.clone(), self.variable) {
+        let matters =
+            |word: &String| word == "return" || self.variable.is_some_and(|own| name_of(own) == *word);
+        if is_harmless || identifiers(call.tokens.clone()).iter().any(matters) {
             macro_contents(call).0.iter().for_each(|statement| self.visit_stmt(statement));
         }
     }
-}
-
-/// Whether the tokens have a `return`, or the variable.
-fn mentions(tokens: TokenStream, variable: Option<&Ident>) -> bool {
-    tokens.into_iter().any(|token| match token {
-        TokenTree::Ident(word) => word == "return" || Some(&word) == variable,
-        TokenTree::Group(group) => mentions(group.stream(), variable),
-        _ => false,
-    })
 }

@@ -10,7 +10,7 @@ use super::without_errors;
 use crate::queries::bindings::{Conversion, RESULT, Type, Value};
 use crate::queries::code::scope::Scope;
 use crate::queries::variables::{Variables, only_reads};
-use crate::source::{is_written_out, wrapped_in};
+use crate::source::{arguments_of, is_written_out, wrapped_in};
 
 impl Scope<'_> {
     /// What a `mut` variable holds, if it is a struct of which the function changes only some fields.
@@ -48,11 +48,7 @@ impl Scope<'_> {
         let [.., Stmt::Expr(call, Some(_)), Stmt::Expr(tail, None)] = statements else { return None };
         let Expr::Path(returned) = wrapped_in(tail, "Ok")? else { return None };
         let name = returned.path.get_ident().filter(|name| is_written_out(name))?;
-        let arguments: Vec<_> = match without_errors(call) {
-            Expr::MethodCall(call) => [&*call.receiver].into_iter().chain(&call.args).collect(),
-            Expr::Call(call) => call.args.iter().collect(),
-            _ => return None,
-        };
+        let arguments = arguments_of(without_errors(call));
         let variable = match argument {
             Expr::Reference(syn::ExprReference { expr, mutability: None, .. }) => expr,
             other => other,

@@ -12,7 +12,9 @@ use super::{start_of, without_errors};
 use crate::queries::bindings::{ELEMENT, RESULT, Type, Value};
 use crate::queries::code::scope::Scope;
 use crate::queries::outcome::Outcome;
-use crate::source::{last_word, name_of, name_of_member, ungrouped, words, wrapped_in};
+use crate::source::{
+    arguments_of, called_name, called_path, last_word, name_of, name_of_member, ungrouped, words, wrapped_in,
+};
 
 /// The methods that turn a missing row into an error or a panic.
 const ABSENCE_ADAPTERS: [&str; 4] = ["expect", "ok_or", "ok_or_else", "unwrap"];
@@ -259,13 +261,8 @@ impl<'a> Trace<'a, '_> {
     }
 
     fn finish(mut self, call: &'a Expr) -> Option<(Outcome, &'a Expr)> {
-        let (name, arguments) = match call {
-            Expr::MethodCall(call) => {
-                (&call.method, [&*call.receiver].into_iter().chain(&call.args).collect())
-            }
-            Expr::Call(call) => (&path_of(&call.func)?.segments.last()?.ident, Vec::from_iter(&call.args)),
-            _ => return None,
-        };
+        let name = called_name(call)?;
+        let arguments = arguments_of(call);
         let statements = &self.scope.function.body.stmts;
         let at = self.outermost.unwrap_or(self.at);
         if leaves_early(&statements[at..], self.shape.is_fallible) {
@@ -327,11 +324,10 @@ fn type_argument_of(call: &Expr) -> Option<&syn::Type> {
     let Expr::MethodCall(call) = call else { return None };
     let list = match (&call.turbofish, start_of(&call.receiver)) {
         (Some(list), _) => list,
-        (None, Expr::Call(start)) => match &path_of(&start.func)?.segments.last()?.arguments {
+        (None, start) => match &called_path(start)?.segments.last()?.arguments {
             syn::PathArguments::AngleBracketed(list) => list,
             _ => return None,
         },
-        (None, _) => return None,
     };
     if let GenericArgument::Type(row) = list.args.last()? { Some(row) } else { None }
 }

@@ -14,14 +14,12 @@ pub(super) struct TaskLocal {
 
 pub(super) fn task_locals(source: &Source) -> Vec<TaskLocal> {
     let mut all = Vec::new();
-    for (id, module) in source.modules.iter().enumerate() {
-        for item in &module.items {
-            if let Item::Macro(call) = item
-                && matches!(&*last_word(&call.mac.path), "task_local" | "thread_local")
-            {
-                // An error only means that the rest has another syntax.
-                let _ = call.mac.parse_body_with(|input: ParseStream| add_statics(id, input, &mut all));
-            }
+    for (module, item) in source.items() {
+        if let Item::Macro(call) = item
+            && matches!(&*last_word(&call.mac.path), "task_local" | "thread_local")
+        {
+            // An error only means that the rest has another syntax.
+            let _ = call.mac.parse_body_with(|input: ParseStream| add_statics(module, input, &mut all));
         }
     }
     all

@@ -6,7 +6,7 @@ use super::models::Model;
 use super::{Columns, Given, Prover};
 use crate::queries::orm::flow::Flow;
 use crate::queries::orm::value::TableId;
-use crate::source::{FunctionId, is_written_out, wrapped_in};
+use crate::source::{FunctionId, arguments_of, called_name, is_written_out, wrapped_in};
 
 /// Ends a recursion.
 const MAX_NESTED_HELPERS: usize = 4;
@@ -14,16 +14,13 @@ const MAX_NESTED_HELPERS: usize = 4;
 impl<'a> Prover<'a> {
     /// The only function that a call can mean, and its arguments with the receiver.
     pub(super) fn helper(&self, call: &'a Expr) -> Option<(FunctionId, Vec<&'a Expr>)> {
-        let (name, arguments) = match call {
-            Expr::MethodCall(call) if self.trace.get(call).is_none() => {
-                (&call.method, [&*call.receiver].into_iter().chain(&call.args).collect())
-            }
-            Expr::Call(call) if self.trace.get(call).is_none() => {
-                let Expr::Path(callee) = &*call.func else { return None };
-                (&callee.path.segments.last()?.ident, Vec::from_iter(&call.args))
-            }
+        let is_foreign = match call {
+            Expr::MethodCall(call) => self.trace.get(call).is_some(),
+            Expr::Call(call) => self.trace.get(call).is_some(),
             _ => return None,
         };
+        let name = called_name(call).filter(|_| !is_foreign)?;
+        let arguments = arguments_of(call);
         let id = *self.effects.only_callees.get(&name.span().start())?;
         let helper = &self.catalog.source.functions[id];
         // The method of a handle, such as `peek`, counts as a call too.

@@ -4,7 +4,7 @@ use proc_macro2::{TokenStream, TokenTree};
 use syn::parse::{Parse, ParseStream, Parser};
 use syn::{Attribute, Expr, Lit, Meta};
 
-use crate::source::{name_of, words};
+use crate::source::{identifiers, name_of, words};
 
 /// Whether an attribute has the flag, setting or derive `key`.
 pub(crate) fn has(attributes: &[Attribute], key: &str) -> bool {
@@ -50,18 +50,6 @@ pub(crate) fn lists(attributes: &[Attribute], key: &str) -> Vec<Vec<String>> {
         }
     }
     lists
-}
-
-pub(crate) fn identifiers(tokens: TokenStream) -> Vec<String> {
-    let mut found = Vec::new();
-    for token in tokens {
-        match token {
-            TokenTree::Ident(word) => found.push(name_of(&word)),
-            TokenTree::Group(group) => found.extend(identifiers(group.stream())),
-            _ => {}
-        }
-    }
-    found
 }
 
 fn value(attributes: &[Attribute], key: &str) -> Option<Expr> {

@@ -4,11 +4,10 @@ use proc_macro2::TokenStream;
 use syn::punctuated::Punctuated;
 use syn::{Ident, ImplItem, Item, Token, TraitItem};
 
-use super::attributes::identifiers;
-use super::{Catalog, items};
+use super::Catalog;
 use crate::queries::drivers;
 use crate::queries::effects::Names;
-use crate::source::{Source, last_word, name_of};
+use crate::source::{Source, identifiers, last_word, name_of};
 
 impl Catalog<'_> {
     /// `unread` are the call's tokens that are not code.
@@ -19,7 +18,7 @@ impl Catalog<'_> {
     /// The macros that may hide a statement in a function which they define.
     pub(crate) fn unexpanded_item_macros(&self) -> Names {
         let mut names = Names::new();
-        for (_, item) in items(self.source) {
+        for (_, item) in self.source.items() {
             for call in calls_in(item) {
                 names.extend(self.suspects_in(call));
             }
@@ -42,7 +41,7 @@ impl Catalog<'_> {
 /// The program's macros that mention a statement, or another such macro.
 pub(super) fn statement_macros(source: &Source) -> Names {
     let mut definitions = Vec::new();
-    for (_, item) in items(source) {
+    for (_, item) in source.items() {
         if let Item::Macro(syn::ItemMacro { ident: Some(name), mac, .. }) = item {
             definitions.push((name_of(name), identifiers(mac.tokens.clone())));
         }

@@ -29,12 +29,8 @@ pub(crate) fn row_table(catalog: &Catalog<'_>, row: &Value) -> Option<TableId> {
 
 /// The columns that a derived `AsChangeset` sets.
 pub(super) fn changed_columns(flow: &mut Flow<'_>, row: &Value) -> Option<Vec<String>> {
-    let Value::Own(path, _) = row else { return None };
     let catalog = flow.catalog;
-    let (module, item) = catalog.struct_at(path)?;
-    if !attributes::has(&item.attrs, "AsChangeset") {
-        return None;
-    }
+    let (module, item) = catalog.struct_with(row, &["AsChangeset"])?;
     let table = &catalog.tables[row_table(catalog, row)?];
     // The derive skips the struct's primary key, which need not be the table's.
     let key = key_of_struct(item);
@@ -55,10 +51,7 @@ pub(super) fn changed_columns(flow: &mut Flow<'_>, row: &Value) -> Option<Vec<St
 pub(super) fn select(flow: &mut Flow<'_>, row: &Value) -> Option<Value> {
     let Value::Own(path, _) = row else { return None };
     let catalog = flow.catalog;
-    let (module, item) = catalog.struct_at(path)?;
-    if !attributes::has(&item.attrs, "Selectable") && !attributes::has(&item.attrs, "HasQuery") {
-        return None;
-    }
+    let (module, item) = catalog.struct_with(row, &["Selectable", "HasQuery"])?;
     let table = row_table(catalog, row);
     flow.in_scope(Scope::of_struct(module, item), |flow| {
         for field in &item.fields {
@@ -79,11 +72,7 @@ pub(super) fn select(flow: &mut Flow<'_>, row: &Value) -> Option<Value> {
 
 /// The query that a derived `HasQuery` starts from.
 pub(super) fn base_query(flow: &mut Flow<'_>, row: &Value) -> Option<Value> {
-    let Value::Own(path, _) = row else { return None };
-    let (module, item) = flow.catalog.struct_at(path)?;
-    if !attributes::has(&item.attrs, "HasQuery") {
-        return None;
-    }
+    let (module, item) = flow.catalog.struct_with(row, &["HasQuery"])?;
     match attributes::code(&item.attrs, "base_query") {
         Some(query) => flow.in_scope(Scope::of_struct(module, item), |flow| Some(flow.value(&query))),
         None => Some(read_all(flow, row_table(flow.catalog, row)?)),

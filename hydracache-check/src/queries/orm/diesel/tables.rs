@@ -4,7 +4,7 @@ use syn::ext::IdentExt;
 use syn::parse::ParseStream;
 use syn::{Attribute, Ident, Token};
 
-use crate::queries::orm::catalog::{Catalog, Library, Table, attributes, items, path_in};
+use crate::queries::orm::catalog::{Catalog, Library, Table, attributes};
 use crate::queries::orm::value::{Relation, TableId};
 use crate::source::{ModuleId, Source, name_of, words};
 
@@ -13,7 +13,7 @@ pub(crate) fn declare_tables(catalog: &mut Catalog<'_>) {
     for (module, call) in calls_of(source, "table").chain(calls_of(source, "view")) {
         // Other crates have macros with these names.
         if let Ok((name, table)) = call.parse_body_with(table) {
-            catalog.add_table(Table { path: path_in(source, module, name), ..table });
+            catalog.add_table(Table { path: source.path_in(module, &name), ..table });
         }
     }
     for (module, call) in calls_of(source, "joinable") {
@@ -23,13 +23,13 @@ pub(crate) fn declare_tables(catalog: &mut Catalog<'_>) {
     }
     for (module, call) in calls_of(source, "alias") {
         for (name, table) in aliases(catalog, module, call) {
-            catalog.aliases.insert(path_in(source, module, name), table);
+            catalog.aliases.insert(source.path_in(module, &name), table);
         }
     }
 }
 
 fn calls_of<'a>(source: &'a Source, name: &str) -> impl Iterator<Item = (ModuleId, &'a syn::Macro)> {
-    items(source).filter_map(move |(module, item)| match item {
+    source.items().filter_map(move |(module, item)| match item {
         syn::Item::Macro(item) if item.mac.path.segments.last()?.ident == name => Some((module, &item.mac)),
         _ => None,
     })

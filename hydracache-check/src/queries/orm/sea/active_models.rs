@@ -80,7 +80,7 @@ pub(super) fn method(flow: &mut Flow<'_>, method: &Method<'_>) -> Option<Value> 
             Value::Active(ActiveModel { table, origin: Origin::Row, is_nested })
         }
         (&Value::Model { table, .. }, "into_ex") => Value::Model { table, is_nested: true },
-        (Value::Own(form, _), "into_active_model") => derived_from(flow.catalog, form)?,
+        (form @ Value::Own(..), "into_active_model") => derived_from(flow.catalog, form)?,
         (Value::Active(model), _) => return active_method(flow, *model, method),
         _ => return None,
     })
@@ -112,11 +112,8 @@ fn active_method(flow: &mut Flow<'_>, model: ActiveModel, method: &Method<'_>) -
 }
 
 /// The active model of a struct with `DeriveIntoActiveModel`.
-fn derived_from(catalog: &Catalog<'_>, form: &[String]) -> Option<Value> {
-    let (module, item) = catalog.struct_at(form)?;
-    if !attributes::has(&item.attrs, "DeriveIntoActiveModel") {
-        return None;
-    }
+fn derived_from(catalog: &Catalog<'_>, form: &Value) -> Option<Value> {
+    let (module, item) = catalog.struct_with(form, &["DeriveIntoActiveModel"])?;
     let path =
         attributes::path(&item.attrs, "active_model").unwrap_or_else(|| vec!["ActiveModel".to_owned()]);
     Some(catalog.value_of_name(Scope::of_module(module), &path))

@@ -6,7 +6,7 @@ use heck::ToSnakeCase;
 use syn::{Expr, Item, Lit, Stmt};
 
 use super::spelling;
-use crate::queries::orm::catalog::{Catalog, Library, Table, attributes, items, path_in};
+use crate::queries::orm::catalog::{Catalog, Library, Table, attributes};
 use crate::source::{ModuleId, Source, name_of};
 
 pub(crate) fn declare_entities(catalog: &mut Catalog<'_>) {
@@ -22,18 +22,18 @@ pub(crate) fn declare_entities(catalog: &mut Catalog<'_>) {
         add_columns(&mut table, &module.items);
         catalog.add_table(table);
     }
-    for (module, item) in items(source) {
+    for (module, item) in source.items() {
         if let Item::Enum(item) = item
             && let Some(table) = identifiers(item)
         {
-            catalog.add_table(Table { path: path_in(source, module, name_of(&item.ident)), ..table });
+            catalog.add_table(Table { path: source.path_in(module, &name_of(&item.ident)), ..table });
         }
     }
 }
 
 fn table_names(source: &Source) -> BTreeMap<ModuleId, String> {
     let mut names = BTreeMap::new();
-    for (module, item) in items(source) {
+    for (module, item) in source.items() {
         if let Item::Struct(item) = item
             && (item.ident == "Model" || item.ident == "Entity")
             && (attributes::has(&item.attrs, "DeriveEntityModel")
@@ -43,11 +43,9 @@ fn table_names(source: &Source) -> BTreeMap<ModuleId, String> {
             names.insert(module, name);
         }
     }
-    for function in &source.functions {
-        if function.name == "table_name"
-            && function.of_trait.as_deref() == Some("EntityName")
-            && let [Stmt::Expr(Expr::Lit(syn::ExprLit { lit: Lit::Str(name), .. }), None)] =
-                &function.body.stmts[..]
+    for (_, function) in source.methods("EntityName", "table_name") {
+        if let [Stmt::Expr(Expr::Lit(syn::ExprLit { lit: Lit::Str(name), .. }), None)] =
+            &function.body.stmts[..]
         {
             names.insert(function.module, name.value());
         }

@@ -5,15 +5,15 @@ use syn::{Attribute, Expr, Item, Pat, Stmt};
 use super::entities::holds_rows;
 use super::routes::action;
 use super::{SeaOrm, spelling, sql_name};
-use crate::queries::orm::catalog::{Catalog, Library, Scope, attributes, items};
+use crate::queries::orm::catalog::{Catalog, Library, Scope, attributes};
 use crate::queries::orm::flow::Flow;
 use crate::queries::orm::value::{JoinCondition, Relation, TableId, Value};
 use crate::schema::Schema;
-use crate::source::{Function, Source, name_of, words};
+use crate::source::{Function, name_of, words};
 
 pub(crate) fn declare_relations(catalog: &mut Catalog<'_>, schema: &Schema) {
     let source = catalog.source;
-    for (module, item) in items(source) {
+    for (module, item) in source.items() {
         let Some(table) = catalog.table_at(Library::SeaOrm, &source.modules[module].path) else { continue };
         let scope = Scope::of_module(module);
         match item {
@@ -31,29 +31,22 @@ pub(crate) fn declare_relations(catalog: &mut Catalog<'_>, schema: &Schema) {
         }
     }
     // Each step may use what the earlier ones have declared.
-    for function in methods(source, "RelationTrait", "def") {
+    for (_, function) in source.methods("RelationTrait", "def") {
         declare_arms(catalog, schema, function);
     }
-    for function in methods(source, "Related", "to") {
+    for (_, function) in source.methods("Related", "to") {
         declare_related(catalog, schema, function);
     }
-    for function in methods(source, "Related", "via") {
+    for (_, function) in source.methods("Related", "via") {
         declare_via(catalog, schema, function);
     }
-    for function in methods(source, "Linked", "link") {
+    for (_, function) in source.methods("Linked", "link") {
         if let (Some(Value::Own(path, _)), Value::Route(route)) =
             (catalog.owner_of(function), Flow::new(&[&SeaOrm], catalog, schema, function).run())
         {
             catalog.links.insert(path, route);
         }
     }
-}
-
-fn methods<'a>(source: &'a Source, of_trait: &str, name: &str) -> impl Iterator<Item = &'a Function> {
-    source
-        .functions
-        .iter()
-        .filter(move |function| function.name == name && function.of_trait.as_deref() == Some(of_trait))
 }
 
 fn declare_variant(catalog: &mut Catalog<'_>, scope: Scope<'_>, table: TableId, variant: &syn::Variant) {

@@ -19,14 +19,14 @@ use crate::source::{Function, FunctionId, Macros, Searchable, Source};
 /// Whether the program may build its schema with sea-query.
 pub(crate) fn has_migrations(source: &Source) -> bool {
     ["sea_orm", "sea_orm_migration", "sea_query"].iter().any(|name| source.imports_from(name))
-        || !methods(source, "MigrationTrait", "up").is_empty()
+        || source.methods("MigrationTrait", "up").next().is_some()
 }
 
 pub(crate) fn declare_migrations(catalog: &Catalog<'_>, schema: &mut Schema) {
     let source = catalog.source;
     let mut walk = Walk::new(catalog);
     // What only a `down` calls must not be taken for other code below.
-    for down in methods(source, "MigrationTrait", "down") {
+    for (down, _) in source.methods("MigrationTrait", "down") {
         walk.run(down, false);
     }
     walk.history = History::default();
@@ -41,23 +41,15 @@ pub(crate) fn declare_migrations(catalog: &Catalog<'_>, schema: &mut Schema) {
     merge(walk.history, schema);
 }
 
-fn methods(source: &Source, of_trait: &str, name: &str) -> Vec<FunctionId> {
-    let is_wanted =
-        |function: &Function| function.name == name && function.of_trait.as_deref() == Some(of_trait);
-    (0..source.functions.len()).filter(|&id| is_wanted(&source.functions[id])).collect()
-}
-
 /// Each `up`, and whether it certainly runs. The `Migrator` lists them in the order in which they run.
 fn in_order(source: &Source) -> Vec<(FunctionId, bool)> {
     let mut listed = Vec::new();
-    for id in methods(source, "MigratorTrait", "migrations") {
-        let migrator = &source.functions[id];
+    for (_, migrator) in source.methods("MigratorTrait", "migrations") {
         let paths = migrator.body.paths(Macros::Parsed);
         listed.extend(paths.iter().flat_map(|path| source.resolve(migrator.module, path)));
     }
     let mut all = Vec::new();
-    for id in methods(source, "MigrationTrait", "up") {
-        let up = &source.functions[id];
+    for (id, up) in source.methods("MigrationTrait", "up") {
         let position = listed.iter().position(|path| path[..] == up.path[..up.path.len() - 1]);
         all.push((position.unwrap_or(usize::MAX), &source.files[up.file].shown, up.line, id));
     }
