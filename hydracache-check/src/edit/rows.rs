@@ -3,11 +3,10 @@
 use std::collections::BTreeSet;
 
 use proc_macro2::TokenTree;
-use syn::spanned::Spanned;
 use syn::{Attribute, Meta};
 
 use super::files::Edits;
-use super::insertions::{Insertion, ListEnd, end_of_list, into_attribute, into_list, missing};
+use super::insertions::{Insertion, ListEnd, end_of_options, into_attribute, into_list, missing};
 use super::owned::text_of_element;
 use crate::program::{Targets, tags_in_loops_of_read};
 use crate::source::options::{elements, has_tags, is_loop, is_named, list_in, options};
@@ -35,14 +34,7 @@ pub(super) fn add(attribute: &Attribute, tags: &BTreeSet<String>) -> Edits {
             insertions.push(into_list(&list, tags));
         }
     }
-    let place = match &attribute.meta {
-        Meta::List(list) => {
-            let (at, end) = end_of_list(list.delimiter.span().open(), list.tokens.clone());
-            (at, Some(end))
-        }
-        other => (other.span().end(), None),
-    };
-    insertions.extend(Insertion::of_targets(place, targets));
+    insertions.extend(Insertion::of_targets(end_of_options(attribute), targets));
     Edits { removals: Vec::new(), insertions }
 }
 

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::attributes::Attributes;
 use super::tags::SchemaTags;
 use crate::queries::effects::{Doubt, Effects, Statement};
-use crate::source::{FunctionId, Source};
+use crate::source::{FunctionId, Source, reachable};
 
 pub(crate) struct Graph {
     pub(crate) callers: Vec<Vec<FunctionId>>,
@@ -19,21 +19,6 @@ pub(crate) struct Graph {
     pub(crate) querying: BTreeSet<FunctionId>,
     /// The methods that are assumed to get each call through their trait.
     pub(crate) decorators: BTreeSet<FunctionId>,
-}
-
-/// The starting points, and everything that repeated steps lead to.
-pub(crate) fn reachable<Next: IntoIterator<Item = FunctionId>>(
-    starts: impl IntoIterator<Item = FunctionId>,
-    mut step: impl FnMut(FunctionId) -> Next,
-) -> BTreeSet<FunctionId> {
-    let mut found = BTreeSet::new();
-    let mut waiting: Vec<_> = starts.into_iter().collect();
-    while let Some(function) = waiting.pop() {
-        if found.insert(function) {
-            waiting.extend(step(function));
-        }
-    }
-    found
 }
 
 impl Graph {
@@ -59,7 +44,12 @@ impl Graph {
                 entry_points.extend(&own.passed);
             }
         }
-        add_possible_callers(source, effects, &mut callers);
+        // A method that has no certain caller gets the calls that may mean it.
+        for (id, possible) in possible_callers(source, effects).into_iter().enumerate() {
+            if callers[id].is_empty() && !effects[id].statements.is_empty() {
+                callers[id].extend(possible.into_iter().filter(|caller| *caller != id));
+            }
+        }
         let decorators = route_through_decorators(source, effects, attributes, &mut callers);
         let with_callers = |is_wanted: fn(&Statement) -> bool| {
             let own = (0..effects.len()).filter(|&id| effects[id].statements.iter().any(is_wanted));
@@ -115,20 +105,16 @@ impl Graph {
     }
 }
 
-/// A method that has no certain caller gets the calls that may mean it.
-fn add_possible_callers(source: &Source, effects: &[Effects], callers: &mut [Vec<FunctionId>]) {
-    let mut possible = BTreeMap::<_, Vec<_>>::new();
+/// For each method, the functions with a call that may mean it.
+pub(super) fn possible_callers(source: &Source, effects: &[Effects]) -> Vec<Vec<FunctionId>> {
+    let mut by_name = BTreeMap::<_, Vec<_>>::new();
     for (caller, own) in effects.iter().enumerate() {
         for (name, arity) in &own.ambiguous {
-            possible.entry((name, Some(*arity))).or_default().push(caller);
+            by_name.entry((name, Some(*arity))).or_default().push(caller);
         }
     }
-    for (id, function) in source.functions.iter().enumerate() {
-        if callers[id].is_empty() && !effects[id].statements.is_empty() {
-            let calls = possible.get(&(&function.name, function.arity_as_method()));
-            callers[id].extend(calls.into_iter().flatten().filter(|caller| **caller != id));
-        }
-    }
+    let callers = source.functions.iter().map(|own| by_name.get(&(&own.name, own.arity_as_method())));
+    callers.map(|own| own.cloned().unwrap_or_default()).collect()
 }
 
 /// A decorator invalidates around another implementation of its own trait method. A call that may mean either

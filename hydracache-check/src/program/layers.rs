@@ -2,10 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use super::graph::{Graph, reachable};
+use super::graph::Graph;
 use crate::queries::completion::{QueryOn, Shared};
 use crate::queries::effects::Effects;
-use crate::source::{FunctionId, Source};
+use crate::source::{FunctionId, Source, reachable};
 
 /// The functions that look up such a transaction, by themselves or through a helper.
 pub(super) fn finders(source: &Source, effects: &[Effects], graph: &Graph) -> BTreeSet<FunctionId> {

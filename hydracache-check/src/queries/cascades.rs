@@ -6,6 +6,7 @@ use super::effects::{ALL, Change, Kind, Statement, overlap};
 use super::triggers::Triggers;
 use super::views::Views;
 use crate::schema::{Action, Reference, Schema};
+use crate::source::reachable;
 
 /// For each table, the tables that are one step away.
 type Relatives<'a> = HashMap<&'a str, Vec<&'a str>>;
@@ -129,10 +130,7 @@ impl<'a> Cascades<'a> {
             Kind::Delete => reference.on_delete == Action::Reset,
             // An update of unknown columns hardly ever changes a key, so only a named column counts.
             Kind::Update(set) => {
-                let referenced = match self.schema.tables.get(&reference.parent) {
-                    Some(parent) if reference.parent_columns.is_empty() => &parent.key,
-                    _ => &reference.parent_columns,
-                };
+                let referenced = self.schema.referenced_columns(reference);
                 reference.on_update != Action::Nothing && referenced.iter().any(|column| set.contains(column))
             }
         };
@@ -164,12 +162,6 @@ impl<'a> Cascades<'a> {
 
 /// The tables that repeated steps lead to.
 fn all_relatives<'a>(table: &str, steps: &Relatives<'a>) -> BTreeSet<&'a str> {
-    let mut found = BTreeSet::new();
-    let mut waiting = steps.get(table).cloned().unwrap_or_default();
-    while let Some(relative) = waiting.pop() {
-        if found.insert(relative) {
-            waiting.extend(steps.get(relative).into_iter().flatten());
-        }
-    }
-    found
+    let next = |table: &str| steps.get(table).cloned().unwrap_or_default();
+    reachable(next(table), next)
 }

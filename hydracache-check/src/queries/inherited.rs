@@ -71,10 +71,7 @@ fn ways_to<'a>(change: &Change, all: &'a [Change], schema: &'a Schema) -> Vec<(&
 }
 
 fn inherited(cause: &Change, reference: &Reference, child: &str, schema: &Schema) -> Bindings {
-    let referenced = match schema.tables.get(&cause.table) {
-        Some(parent) if reference.parent_columns.is_empty() => &parent.key,
-        _ => &reference.parent_columns,
-    };
+    let referenced = schema.referenced_columns(reference);
     let mut bindings = Bindings::new();
     // After a rename, the list has the old and the new name of a column.
     if referenced.len() != reference.columns.len() {

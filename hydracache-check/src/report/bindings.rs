@@ -3,10 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::join;
-use crate::program::{Program, reachable};
+use crate::program::Program;
 use crate::queries::bindings::Binding;
 use crate::queries::effects::{Kind, Statement};
-use crate::source::FunctionId;
+use crate::source::{FunctionId, reachable};
 
 pub(crate) fn bindings(program: &Program) -> BTreeMap<String, BTreeSet<String>> {
     let mut all = BTreeMap::<_, BTreeSet<_>>::new();

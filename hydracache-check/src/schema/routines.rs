@@ -59,12 +59,8 @@ impl Schema {
 
     /// The functions that a query can call, and that may read rows.
     pub(crate) fn reading_routines(&self) -> Vec<&str> {
-        let is_source = |word: &str| {
-            word == "execute"
-                || self.tables.contains_key(word)
-                || self.views.contains_key(word)
-                || self.routines.contains_key(word)
-        };
+        let is_source =
+            |word: &str| word == "execute" || self.knows(word) || self.routines.contains_key(word);
         let may_read = |routine: &Routine| {
             let body = routine.body.to_lowercase();
             routine.foreign_language.is_some()

@@ -86,16 +86,29 @@ pub(super) fn equalities(condition: &Expr) -> Vec<Equality> {
 
 fn equalities_of_term(term: &Expr) -> Vec<Equality> {
     let equate = |left, right| Vec::from_iter(column(left).map(|column| (column, right)));
-    match term {
-        Expr::BinaryOp { left, op: BinaryOperator::Eq, right } => {
-            [equate(left, operand(right)), equate(right, operand(left))].concat()
-        }
-        Expr::AnyOp { left, compare_op: BinaryOperator::Eq, right, .. } => equate(left, operand(right)),
-        Expr::In { expr, target: InTarget::List(list), negated: false, .. } if list.len() == 1 => {
-            equate(expr, operand(&list[0]))
-        }
-        Expr::In { expr, negated: false, .. } => equate(expr, Operand::Other),
+    match (term, sides(term)) {
+        (Expr::In { .. }, Some((left, right))) => equate(left, operand(right)),
+        (_, Some((left, right))) => [equate(left, operand(right)), equate(right, operand(left))].concat(),
+        (Expr::AnyOp { left, compare_op: BinaryOperator::Eq, right, .. }, _) => equate(left, operand(right)),
+        (Expr::In { expr, negated: false, .. }, _) => equate(expr, Operand::Other),
         _ => Vec::new(),
+    }
+}
+
+/// The expressions that are equal in each row that passes the condition. Each pair comes in both orders.
+pub(super) fn equal_pairs(condition: &Expr) -> Vec<(&Expr, &Expr)> {
+    let pairs = terms(condition).into_iter().filter_map(sides);
+    pairs.flat_map(|(left, right)| [(left, right), (right, left)]).collect()
+}
+
+/// For `a = b` and `a in (b)`.
+fn sides(term: &Expr) -> Option<(&Expr, &Expr)> {
+    match term {
+        Expr::BinaryOp { left, op: BinaryOperator::Eq, right } => Some((left, right)),
+        Expr::In { expr, target: InTarget::List(list), negated: false, .. } if list.len() == 1 => {
+            Some((expr, &list[0]))
+        }
+        _ => None,
     }
 }
 

@@ -9,7 +9,6 @@ use sqlparser::ast::{
     OnConflictAction, OnInsert, SetExpr, Statement, TableObject, TableWithJoins, Update, visit_statements,
 };
 
-use super::equalities;
 use super::parameters::Parameters;
 use crate::queries::bindings::{Binding, Bindings};
 use crate::queries::effects::{Change, Kind, Names};
@@ -121,7 +120,7 @@ impl Rows<'_> {
             return None;
         }
         let mut bindings = Bindings::new();
-        for (left, right) in condition.into_iter().flat_map(equalities) {
+        for (left, right) in condition.into_iter().flat_map(conditions::equal_pairs) {
             if let Some(column) = conditions::column(left)
                 && column.qualifier.is_none_or(|qualifier| qualifier == alias)
                 && self.schema.has_column(&table, &column.name)

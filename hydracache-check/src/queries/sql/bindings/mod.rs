@@ -24,12 +24,12 @@ mod selected;
 
 use std::collections::BTreeMap;
 
-use sqlparser::ast::{BinaryOperator, Expr, InTarget, Statement};
+use sqlparser::ast::{Expr, Statement};
 
 use self::parameters::Parameters;
 pub(in crate::queries) use self::returned::{Fetched, Returned};
 pub(in crate::queries) use self::selected::Links;
-use super::{Reading, conditions};
+use super::Reading;
 use crate::queries::bindings::{Binding, Bindings};
 use crate::schema::Schema;
 use crate::source::FunctionId;
@@ -86,20 +86,4 @@ fn is_constant(expr: &Expr) -> bool {
         Expr::Nested(inner) | Expr::Cast { expr: inner, .. } => is_constant(inner),
         _ => matches!(expr, Expr::Value(_)),
     }
-}
-
-/// The expressions that are equal in each row that passes the condition. Each pair comes in both orders.
-fn equalities(condition: &Expr) -> Vec<(&Expr, &Expr)> {
-    let mut pairs = Vec::new();
-    for term in conditions::terms(condition) {
-        let (left, right) = match term {
-            Expr::BinaryOp { left, op: BinaryOperator::Eq, right } => (&**left, &**right),
-            Expr::In { expr, target: InTarget::List(list), negated: false, .. } if list.len() == 1 => {
-                (&**expr, &list[0])
-            }
-            _ => continue,
-        };
-        pairs.extend([(left, right), (right, left)]);
-    }
-    pairs
 }

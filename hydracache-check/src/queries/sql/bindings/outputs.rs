@@ -3,12 +3,11 @@
 use std::ops::ControlFlow::{self, Break, Continue};
 
 use sqlparser::ast::{
-    CreateView, Distinct, Expr, GroupByExpr, Query, Select, SelectItem, SelectItemQualifiedWildcardKind,
-    SetExpr, Visit, Visitor,
+    CreateView, Distinct, Expr, GroupByExpr, Query, Select, SelectItem, SetExpr, Visit, Visitor,
 };
 
-use super::relations::{Place, Relation, place_in};
-use crate::queries::sql::{Reading, conditions, lower, unqualified};
+use super::relations::{Place, Relation, behind_wildcard, place_in};
+use crate::queries::sql::{Reading, conditions, lower};
 use crate::schema::Schema;
 
 /// The name of each such column, and its place.
@@ -65,16 +64,11 @@ fn all_outputs(
             SelectItem::ExprWithAlias { expr, alias } => {
                 outputs.push((lower(alias), place_of(expr, relations, schema)));
             }
-            SelectItem::QualifiedWildcard(SelectItemQualifiedWildcardKind::ObjectName(name), _) => {
-                let relation = relations.iter().find(|relation| relation.alias == unqualified(name))?;
-                outputs.extend(columns_of(relation, schema)?);
-            }
-            SelectItem::Wildcard(_) => {
-                for relation in relations {
+            _ => {
+                for relation in behind_wildcard(item, relations)? {
                     outputs.extend(columns_of(relation, schema)?);
                 }
             }
-            _ => return None,
         }
     }
     Some(outputs)

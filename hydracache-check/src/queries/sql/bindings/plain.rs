@@ -8,9 +8,9 @@ use sqlparser::ast::{
     visit_expressions,
 };
 
+use super::is_constant;
 use super::relations::{Place, Relation, place_in};
 use super::returned::{expr_of, name_of_output};
-use super::{equalities, is_constant};
 use crate::queries::effects::Names;
 use crate::queries::sql::conditions::{self, Column, Restricts};
 use crate::queries::sql::{Reading, unqualified};
@@ -105,7 +105,7 @@ impl<'q> Plain<'q> {
     /// `outer` is the use that a `LEFT JOIN` with this condition adds.
     fn add_condition(&mut self, condition: &Expr, outer: Option<usize>) -> Option<()> {
         self.add_places(self.places_in(condition)?, outer)?;
-        for (own, other) in equalities(condition) {
+        for (own, other) in conditions::equal_pairs(condition) {
             let Some(place) = self.place_of(own) else { continue };
             let origin = self.place_of(other);
             if outer.is_none_or(|only| only == place.of_use) && (origin.is_some() || is_constant(other)) {

@@ -7,7 +7,6 @@ use std::ops::ControlFlow;
 use sqlparser::ast::{self, AssignmentTarget, Expr, visit_expressions};
 
 use super::changed::rows_of;
-use super::equalities;
 use super::parameters::Parameters;
 use crate::queries::effects::{Refused, Statement};
 use crate::queries::sql::{conditions, unqualified};
@@ -27,7 +26,7 @@ pub(super) fn add(
         }
     };
     let _ = visit_expressions(parsed, |expr| {
-        for (own, other) in equalities(expr) {
+        for (own, other) in conditions::equal_pairs(expr) {
             if let Some(column) = conditions::column(own) {
                 note(column.name, other);
             }

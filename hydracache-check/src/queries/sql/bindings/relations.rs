@@ -2,10 +2,10 @@
 
 use std::ptr;
 
-use sqlparser::ast::{Select, TableFactor};
+use sqlparser::ast::{Select, SelectItem, SelectItemQualifiedWildcardKind, TableFactor};
 
 use crate::queries::sql::conditions::Column;
-use crate::queries::sql::{Reading, lower, table_and_alias};
+use crate::queries::sql::{Reading, lower, table_and_alias, unqualified};
 use crate::schema::Schema;
 
 /// A column of one use.
@@ -59,19 +59,27 @@ impl Relation {
     }
 }
 
+/// The relations that a `*` or a `posts.*` stands for.
+pub(super) fn behind_wildcard<'r>(item: &SelectItem, relations: &'r [Relation]) -> Option<&'r [Relation]> {
+    match item {
+        SelectItem::QualifiedWildcard(SelectItemQualifiedWildcardKind::ObjectName(name), _) => {
+            relations.iter().find(|relation| relation.alias == unqualified(name)).map(std::slice::from_ref)
+        }
+        SelectItem::Wildcard(_) => Some(relations),
+        _ => None,
+    }
+}
+
 /// The place of a column among the relations of one `SELECT`.
 pub(super) fn place_in(relations: &[Relation], column: &Column, schema: &Schema) -> Option<Place> {
-    let mut owners = relations.iter().filter(|relation| match &column.qualifier {
+    let owners = relations.iter().filter(|relation| match &column.qualifier {
         Some(qualifier) => relation.alias == *qualifier,
         // The schema does not list the columns of a view.
         None => {
             relation.has_column(&column.name, schema) || (relations.len() == 1 && relation.is_view(schema))
         }
     });
-    match (owners.next(), owners.next()) {
-        (Some(owner), None) => owner.place(&column.name),
-        _ => None,
-    }
+    only(owners)?.place(&column.name)
 }
 
 /// The same, but with a qualifier the column may also belong to a query around the last one.
@@ -81,9 +89,10 @@ pub(super) fn place_around(scopes: &[Vec<Relation>], column: &Column, schema: &S
         return local;
     }
     let qualifier = column.qualifier.as_ref()?;
-    let mut owners = scopes.iter().flatten().filter(|relation| relation.alias == *qualifier);
-    match (owners.next(), owners.next()) {
-        (Some(owner), None) => owner.place(&column.name),
-        _ => None,
-    }
+    let owners = scopes.iter().flatten().filter(|relation| relation.alias == *qualifier);
+    only(owners)?.place(&column.name)
+}
+
+fn only<T>(mut all: impl Iterator<Item = T>) -> Option<T> {
+    all.next().filter(|_| all.next().is_none())
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use sqlparser::ast::{Expr, FromTable, OnInsert, SelectItem, Statement, TableWithJoins};
 
 use super::changed::rows_of;
-use super::{equalities, is_constant};
+use super::is_constant;
 use crate::queries::bindings::{Binding, Value};
 use crate::queries::effects::{Change, Kind, Names};
 use crate::queries::sql::{conditions, lower, table_and_alias, unqualified};
@@ -155,7 +155,8 @@ fn returning_one_row<'s>(parsed: &'s Statement, schema: &Schema) -> Option<&'s [
 
 fn finds_one_row(target: &TableWithJoins, condition: Option<&Expr>, schema: &Schema) -> bool {
     let Some((table, _)) = table_and_alias(&target.relation) else { return false };
-    let fixed = condition.into_iter().flat_map(equalities).filter(|(_, other)| is_constant(other));
+    let fixed =
+        condition.into_iter().flat_map(conditions::equal_pairs).filter(|(_, other)| is_constant(other));
     let columns: Names = fixed.filter_map(|(own, _)| Some(conditions::column(own)?.name)).collect();
     target.joins.is_empty() && schema.finds_one_row(&table, &columns)
 }

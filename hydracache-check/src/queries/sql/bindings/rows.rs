@@ -2,14 +2,14 @@
 
 use std::collections::BTreeSet;
 
-use sqlparser::ast::{Query, SelectItem, SelectItemQualifiedWildcardKind};
+use sqlparser::ast::Query;
 
 use super::plain::Plain;
-use super::relations::{Place, Relation};
+use super::relations::{Place, Relation, behind_wildcard};
 use super::returned::{Fetched, Output, Returned, expr_of, name_of_output};
 use crate::queries::bindings::Binding;
 use crate::queries::effects::ReturnedRows;
-use crate::queries::sql::{Reading, unqualified};
+use crate::queries::sql::Reading;
 use crate::schema::Schema;
 use crate::source::FunctionId;
 
@@ -45,18 +45,11 @@ pub(super) fn add(
 fn outputs_of(plain: &Plain, fetched: &Fetched, schema: &Schema) -> Option<Vec<Output<Place>>> {
     let mut outputs = Vec::new();
     for item in &plain.select.projection {
-        let relations: Vec<_> = match (item, expr_of(item)) {
-            (_, Some(expr)) => {
-                outputs.push((name_of_output(item), plain.place_of(expr)));
-                continue;
-            }
-            (SelectItem::QualifiedWildcard(SelectItemQualifiedWildcardKind::ObjectName(name), _), None) => {
-                vec![plain.relations.iter().find(|relation| relation.alias == unqualified(name))?]
-            }
-            (SelectItem::Wildcard(_), None) => plain.relations.iter().collect(),
-            _ => return None,
-        };
-        for relation in relations {
+        if let Some(expr) = expr_of(item) {
+            outputs.push((name_of_output(item), plain.place_of(expr)));
+            continue;
+        }
+        for relation in behind_wildcard(item, &plain.relations)? {
             let columns = columns_of(relation, fetched, schema)?;
             outputs.extend(columns.into_iter().map(|column| (column.clone(), relation.place(&column))));
         }

@@ -5,9 +5,9 @@ use std::slice;
 
 use sqlparser::ast::{Expr, Join, JoinConstraint, Select, Statement, Visit, Visitor};
 
+use super::outputs;
 use super::parameters::Parameters;
 use super::relations::{Place, Relation, place_around, place_in};
-use super::{equalities, outputs};
 use crate::queries::bindings::{Binding, Bindings};
 use crate::queries::effects::{Names, Use};
 use crate::queries::sql::conditions::{self, Column, Restricts};
@@ -51,13 +51,8 @@ impl Links {
         schema: &Schema,
     ) -> Vec<Bindings> {
         let mut all = vec![Bindings::new(); uses.len()];
-        while let Some((place, mut binding)) = self.next_binding(&all, uses, outer, schema) {
-            let table = &uses[place.of_use].table;
-            // The table behind a view decides how the column compares.
-            if !schema.views.contains_key(table) {
-                binding = binding.compared_with(schema, table, &place.column);
-            }
-            all[place.of_use].insert(place.column.clone(), binding);
+        while let Some((place, binding)) = self.next_binding(&all, uses, outer, schema) {
+            all[place.of_use].insert(place.column.clone(), compared(binding, place, uses, schema));
         }
         all
     }
@@ -94,18 +89,9 @@ impl Links {
         returned: Vec<(Place, Binding)>,
         schema: &Schema,
     ) -> Vec<Bindings> {
-        let compared = |binding: &Binding, place: &Place| {
-            let table = &uses[place.of_use].table;
-            // The table behind a view decides how the column compares.
-            if schema.views.contains_key(table) {
-                binding.clone()
-            } else {
-                binding.clone().compared_with(schema, table, &place.column)
-            }
-        };
         let mut own = vec![Bindings::new(); uses.len()];
         for (place, binding) in returned {
-            own[place.of_use].insert(place.column.clone(), compared(&binding, &place));
+            own[place.of_use].insert(place.column.clone(), compared(binding, &place, uses, schema));
         }
         let mut all = own.clone();
         for (place, origin) in &self.0 {
@@ -113,7 +99,9 @@ impl Links {
                 && let Some(binding) = own[other.of_use].get(&other.column)
             {
                 let binding = binding.clone().compared_with(schema, &uses[other.of_use].table, &other.column);
-                all[place.of_use].entry(place.column.clone()).or_insert_with(|| compared(&binding, place));
+                all[place.of_use]
+                    .entry(place.column.clone())
+                    .or_insert(compared(binding, place, uses, schema));
             }
         }
         all
@@ -137,6 +125,16 @@ impl Links {
             };
             Some((place, binding))
         })
+    }
+}
+
+/// The table behind a view decides how its column compares.
+fn compared(binding: Binding, place: &Place, uses: &[Use], schema: &Schema) -> Binding {
+    let table = &uses[place.of_use].table;
+    if schema.views.contains_key(table) {
+        binding
+    } else {
+        binding.compared_with(schema, table, &place.column)
     }
 }
 
@@ -207,7 +205,7 @@ impl Walk<'_> {
 
     /// A condition restricts only these relations, and not those of the queries around it.
     fn links_of_condition(&self, condition: &Expr, relations: &[Relation]) -> Vec<(Place, Origin)> {
-        let links = equalities(condition).into_iter().filter_map(|(left, right)| {
+        let links = conditions::equal_pairs(condition).into_iter().filter_map(|(left, right)| {
             let place = place_in(relations, &conditions::column(left)?, self.schema)?;
             let origin = match conditions::column(right) {
                 Some(column) => Origin::Column(place_around(&self.scopes, &column, self.schema)?),
