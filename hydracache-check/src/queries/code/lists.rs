@@ -2,10 +2,9 @@
 
 use syn::{Expr, Pat};
 
-use super::bindings::without_iterators;
 use super::scope::{List, Scope};
 use super::text::{arguments, without_conversions};
-use crate::source::{last_word, name_of, ungrouped, words};
+use crate::source::{last_word, name_of, ungrouped, without_iterators, words};
 
 impl Scope<'_> {
     pub(super) fn list_of(&self, expr: &Expr) -> Option<List> {

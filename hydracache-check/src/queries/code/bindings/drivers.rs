@@ -6,12 +6,11 @@ use proc_macro2::TokenStream;
 use syn::parse::ParseStream;
 use syn::{Expr, ExprMethodCall, Token};
 
-use super::without_errors;
 use crate::queries::code::calls::{Callees, Usage};
 use crate::queries::code::scope::Scope;
 use crate::queries::code::text::{arguments, without_conversions};
 use crate::queries::drivers;
-use crate::source::{called_path, last_word, name_of, words, wrapped_in};
+use crate::source::{Adapter, called_path, last_word, name_of, without_errors, words, wrapped_in};
 use crate::tokens::HOLE;
 
 /// The expression that takes the string: `query(..)` in `query(..).bind(id)`.
@@ -130,9 +129,7 @@ impl Scope<'_> {
     /// The text, if the expression is a prepared statement.
     pub(in crate::queries::code) fn prepared_in(&self, expr: &Expr) -> Option<String> {
         match without_errors(without_conversions(expr)) {
-            Expr::MethodCall(call) if call.method == "unwrap" || call.method == "expect" => {
-                self.prepared_in(&call.receiver)
-            }
+            Expr::MethodCall(call) if Adapter::Unwraps.is(call) => self.prepared_in(&call.receiver),
             Expr::MethodCall(call) if call.method == "prepare" || call.method == "prepare_cached" => {
                 let is_foreign = matches!(self.callees_of(call, Usage::Other), Callees::Foreign);
                 if is_foreign { self.text_of(call.args.first()?) } else { None }

@@ -6,8 +6,9 @@
 use syn::visit::{self, Visit};
 use syn::{Expr, ExprMethodCall, Ident, Stmt};
 
-use super::without_errors;
-use crate::source::{Searchable, identifiers, last_word, macro_contents, name_of, wrapped_in};
+use crate::source::{
+    Adapter, Searchable, identifiers, last_word, macro_contents, name_of, without_errors, wrapped_in,
+};
 
 const HARMLESS_MACROS: [&str; 9] =
     ["debug", "eprintln", "error", "format", "info", "println", "trace", "vec", "warn"];
@@ -106,7 +107,7 @@ impl Visit<'_> for Findings<'_> {
             }
             Expr::Call(call) => call.args.iter().for_each(|argument| self.note_move(argument)),
             Expr::MethodCall(call) => {
-                self.may_fail |= call.method == "unwrap" || call.method == "expect";
+                self.may_fail |= Adapter::Unwraps.is(call);
                 call.args.iter().for_each(|argument| self.note_move(argument));
                 if call.method == "commit" {
                     self.note_move(&call.receiver);

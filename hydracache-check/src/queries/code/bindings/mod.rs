@@ -31,25 +31,3 @@ pub(super) use self::last_writes::leaves_early;
 pub(super) use self::outcome::outcome_of;
 pub(super) use self::returned::hides_result;
 pub(super) use self::runs::Runs;
-pub(super) use self::values::without_iterators;
-
-use syn::Expr;
-
-use crate::source::ungrouped;
-
-/// The methods that change only the error of a `Result`.
-const ERROR_ADAPTERS: [&str; 5] = ["context", "inspect_err", "map_err", "with_context", "wrap_err"];
-
-/// The expression inside `?`, `.await` and the methods that change only an error.
-pub(crate) fn without_errors(expr: &Expr) -> &Expr {
-    let expr = ungrouped(expr);
-    match expr {
-        Expr::Await(syn::ExprAwait { base: inner, .. }) | Expr::Try(syn::ExprTry { expr: inner, .. }) => {
-            without_errors(inner)
-        }
-        Expr::MethodCall(call) if ERROR_ADAPTERS.iter().any(|name| call.method == name) => {
-            without_errors(&call.receiver)
-        }
-        _ => expr,
-    }
-}

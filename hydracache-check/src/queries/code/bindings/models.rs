@@ -6,11 +6,10 @@ use syn::{Expr, PatIdent, ReceiverKind, Stmt};
 
 use super::last_writes::is_last;
 use super::returned::success_type;
-use super::without_errors;
 use crate::queries::bindings::{Conversion, RESULT, Type, Value};
 use crate::queries::code::scope::Scope;
 use crate::queries::variables::{Variables, only_reads};
-use crate::source::{arguments_of, is_written_out, wrapped_in};
+use crate::source::{arguments_of, is_written_out, without_errors, wrapped_in};
 
 impl Scope<'_> {
     /// What a `mut` variable holds, if it is a struct of which the function changes only some fields.

@@ -7,17 +7,15 @@ use syn::{Expr, ExprMethodCall, ExprStruct, FnArg, GenericArgument, Ident, Membe
 
 use super::last_writes::{is_last, leaves_early};
 use super::returned::{declaration_of, is_fixed, success_type};
+use super::start_of;
 use super::types::first_argument;
-use super::{start_of, without_errors};
 use crate::queries::bindings::{ELEMENT, RESULT, Type, Value};
 use crate::queries::code::scope::Scope;
 use crate::queries::outcome::Outcome;
 use crate::source::{
-    arguments_of, called_name, called_path, last_word, name_of, name_of_member, ungrouped, words, wrapped_in,
+    Adapter, arguments_of, called_name, called_path, last_word, name_of, name_of_member, ungrouped,
+    without_errors, words, wrapped_in,
 };
-
-/// The methods that turn a missing row into an error or a panic.
-const ABSENCE_ADAPTERS: [&str; 4] = ["expect", "ok_or", "ok_or_else", "unwrap"];
 
 /// The outcome, and the call itself.
 pub(in crate::queries::code) fn outcome_of<'a>(scope: &Scope<'a>) -> Option<(Outcome, &'a Expr)> {
@@ -105,7 +103,7 @@ impl<'a> Trace<'a, '_> {
                 self.follow_variable(variable)
             }
             Expr::MethodCall(call) => match &*name_of(&call.method) {
-                name if ABSENCE_ADAPTERS.contains(&name) => self.follow(&call.receiver),
+                _ if Adapter::Requires.is(call) || Adapter::Unwraps.is(call) => self.follow(&call.receiver),
                 // Any other code may report a row that it has found as missing.
                 "optional" => {
                     let run = without_errors(&call.receiver);

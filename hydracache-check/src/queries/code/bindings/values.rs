@@ -6,7 +6,7 @@ use super::conversions;
 use super::types::EXTRACTORS;
 use crate::queries::bindings::{ELEMENT, RESULT, Type, Value};
 use crate::queries::code::scope::Scope;
-use crate::source::{is_written_out, last_word, name_of, ungrouped, wrapped_in};
+use crate::source::{is_written_out, last_word, name_of, ungrouped, without_iterators, wrapped_in};
 
 /// The variables in a pattern that hold an argument.
 pub(in crate::queries::code) type Held = Vec<(String, Value)>;
@@ -166,18 +166,6 @@ impl Scope<'_> {
                 None => self.value_of(wrapped_in(expr, "Some")?).filter(|value| value.of_type.id().is_some()),
             },
         }
-    }
-}
-
-/// `ids` for `ids.iter().copied()`.
-pub(in crate::queries::code) fn without_iterators(expr: &Expr) -> &Expr {
-    match expr {
-        Expr::MethodCall(call)
-            if matches!(&*name_of(&call.method), "cloned" | "copied" | "into_iter" | "iter" | "rev") =>
-        {
-            without_iterators(&call.receiver)
-        }
-        _ => expr,
     }
 }
 

@@ -12,24 +12,7 @@ use crate::queries::orm::diesel::row_table;
 use crate::queries::orm::sea::sql_name;
 use crate::queries::orm::value::{TableId, Value};
 use crate::queries::variables::{Mention, only_reads};
-use crate::source::{last_word, name_of, words, wrapped_in};
-
-/// The methods that pass a model on as it is.
-const KEEPING: [&str; 13] = [
-    "clone",
-    "context",
-    "expect",
-    "inspect_err",
-    "into",
-    "into_active_model",
-    "map_err",
-    "ok_or",
-    "ok_or_else",
-    "optional",
-    "to_owned",
-    "unwrap",
-    "with_context",
-];
+use crate::source::{Adapter, last_word, name_of, words, wrapped_in};
 
 #[derive(Default)]
 pub(super) struct Model<'a> {
@@ -43,7 +26,7 @@ pub(super) struct Model<'a> {
 
 impl<'a> Prover<'a> {
     pub(super) fn model(&self, chain: &Chain<'a>, table: TableId) -> Option<Model<'a>> {
-        let is_kept = |name| KEEPING.contains(&name) || name == "reset_all";
+        let is_kept = |name| keeps_model(name) || name == "reset_all";
         let kept = chain.links.iter().rev().take_while(|link| link.is_certain && is_kept(link.name));
         let (origin, conversions) = chain.links.split_at(chain.links.len() - kept.count());
         // The program's own `From` may do anything. SeaORM's takes a model, and is the last conversion.
@@ -163,7 +146,7 @@ impl<'a> Prover<'a> {
         let variable = self.variables.get(mention);
         let is_harmless = |method: &String| {
             only_reads(method)
-                || KEEPING.contains(&&**method)
+                || keeps_model(method)
                 || matches!(
                     &**method,
                     "delete" | "find_related" | "insert" | "save" | "save_changes" | "update"
@@ -202,5 +185,14 @@ impl<'a> Prover<'a> {
 
     pub(super) fn has_hook(&self, table: TableId, name: &str) -> bool {
         self.catalog.tables[table].hooks.iter().any(|&hook| self.catalog.source.functions[hook].name == name)
+    }
+}
+
+/// Whether the method passes a model on as it is.
+fn keeps_model(method: &str) -> bool {
+    match Adapter::named(method) {
+        // Following `wrap_err` would give other tags than earlier releases have written.
+        Some(adapter) => adapter != Adapter::Iterates && method != "wrap_err",
+        None => matches!(method, "into" | "into_active_model"),
     }
 }

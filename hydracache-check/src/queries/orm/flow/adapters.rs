@@ -5,7 +5,9 @@
 use super::variables::with_type;
 use super::{Flow, Method};
 use crate::queries::orm::value::Value;
+use crate::source::Adapter;
 
+/// Apart from each [`Adapter`].
 const KEEPING: &[&str] = &[
     "as_deref",
     "as_mut",
@@ -15,13 +17,8 @@ const KEEPING: &[&str] = &[
     "borrow",
     "boxed",
     "chunks",
-    "clone",
-    "cloned",
     "collect",
-    "context",
-    "copied",
     "drain",
-    "expect",
     "filter",
     "find",
     "first",
@@ -30,33 +27,21 @@ const KEEPING: &[&str] = &[
     "get_mut",
     "get_ref",
     "inspect",
-    "inspect_err",
     "into_inner",
-    "into_iter",
-    "iter",
     "iter_mut",
     "last",
-    "map_err",
     "next",
     "ok",
-    "ok_or",
-    "ok_or_else",
-    "optional",
     "pop",
     "remove",
-    "rev",
     "scope_boxed",
     "skip",
     "take",
-    "to_owned",
     "to_vec",
     "transpose",
     "try_collect",
     "try_next",
-    "unwrap",
     "unwrap_or_default",
-    "with_context",
-    "wrap_err",
 ];
 
 /// Whether the method's closure takes the receiver's content.
@@ -92,7 +77,7 @@ impl Flow<'_> {
             {
                 Value::Unknown
             }
-            (name, _) if KEEPING.contains(&name) => {
+            (name, _) if Adapter::named(name).is_some() || KEEPING.contains(&name) => {
                 with_type(receiver, method.output.clone().unwrap_or_default())
             }
             _ => return None,

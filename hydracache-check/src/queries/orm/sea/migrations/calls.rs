@@ -8,23 +8,7 @@ use super::terms::Term;
 use super::walk::Walk;
 use crate::queries::effects::ALL;
 use crate::queries::orm::catalog::Scope;
-use crate::source::{FileId, FunctionId, Unreadable, line_of, name_of, words};
-
-/// The methods whose result stands for the same name or list as their receiver.
-const KEEPING: [&str; 12] = [
-    "as_str",
-    "clone",
-    "cloned",
-    "copied",
-    "into",
-    "into_iden",
-    "into_iter",
-    "into_table_ref",
-    "iter",
-    "table_ref",
-    "to_owned",
-    "to_string",
-];
+use crate::source::{Adapter, FileId, FunctionId, Unreadable, line_of, name_of, words};
 
 impl Walk<'_> {
     pub(super) fn path(&mut self, path: &[String]) -> Term {
@@ -87,7 +71,7 @@ impl Walk<'_> {
         match receiver {
             Term::Builder(id) => self.build(id, name, arguments),
             Term::Relation => Term::Relation,
-            _ if KEEPING.contains(&&*name) => receiver,
+            _ if keeps_name(&name) => receiver,
             _ if matches!(&*call.receiver, Expr::Path(own) if own.path.is_ident("self")) => {
                 match self.callee(&["Self".to_owned(), name], Some(arguments.len() + 1)) {
                     Some(own) => self.enter(own, [vec![receiver], arguments].concat()),
@@ -182,6 +166,12 @@ impl Walk<'_> {
                 .to_owned(),
         });
     }
+}
+
+/// Whether the method's result stands for the same name or list as its receiver. The order of a list matters.
+fn keeps_name(method: &str) -> bool {
+    (matches!(Adapter::named(method), Some(Adapter::Copies | Adapter::Iterates)) && method != "rev")
+        || matches!(method, "as_str" | "into" | "into_iden" | "into_table_ref" | "table_ref" | "to_string")
 }
 
 /// Whether the call gives an action to a key that the walk cannot see.
