@@ -17,7 +17,7 @@ const HARMLESS_MACROS: [&str; 9] =
 /// transaction may be one of these operands.
 pub(super) fn is_last(statements: &[Stmt], at: usize, operands: &[&Expr]) -> bool {
     let commit = operands.iter().find_map(|operand| commit_of(statements, at, operand)).unwrap_or(at);
-    !Findings::of(&statements[commit + 1..], None).may_fail && !Findings::of(statements, None).returns_early
+    !Findings::of(&statements[commit + 1..], None).may_fail && !returns_early(statements)
 }
 
 /// What a driver's method runs on: the argument for sqlx, and the receiver for the others.
@@ -25,10 +25,14 @@ pub(super) fn executor_of(call: &ExprMethodCall) -> &Expr {
     if call.args.len() == 1 { &call.args[0] } else { &call.receiver }
 }
 
-/// Whether the statements may return another value than their last expression, apart from an error.
-pub(in crate::queries::code) fn leaves_early(statements: &[Stmt], is_fallible: bool) -> bool {
-    let findings = Findings::of(statements, None);
-    findings.returns_early || (findings.has_question_mark && !is_fallible)
+/// Whether the statements have a `return` with something else than an error.
+pub(in crate::queries::code) fn returns_early(statements: &[Stmt]) -> bool {
+    Findings::of(statements, None).returns_early
+}
+
+/// In a function that returns an `Option`, a `?` returns another value than the last expression.
+pub(super) fn has_question_mark(statements: &[Stmt]) -> bool {
+    Findings::of(statements, None).has_question_mark
 }
 
 /// The index of the statement that commits the executor's transaction, if nothing else can commit it.

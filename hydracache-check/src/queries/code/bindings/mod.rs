@@ -27,7 +27,7 @@ mod types;
 mod values;
 
 pub(super) use self::drivers::{is_future_of_sqlx, sqlx_name, start_of};
-pub(super) use self::last_writes::leaves_early;
+pub(super) use self::last_writes::returns_early;
 pub(super) use self::outcome::outcome_of;
 pub(super) use self::returned::hides_result;
 pub(super) use self::runs::Runs;

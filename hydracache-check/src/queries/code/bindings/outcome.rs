@@ -5,7 +5,7 @@
 
 use syn::{Expr, ExprMethodCall, ExprStruct, FnArg, GenericArgument, Ident, Member, Pat, Stmt};
 
-use super::last_writes::{is_last, leaves_early};
+use super::last_writes::{has_question_mark, is_last, returns_early};
 use super::returned::{declaration_of, is_fixed, success_type};
 use super::start_of;
 use super::types::first_argument;
@@ -263,7 +263,9 @@ impl<'a> Trace<'a, '_> {
         let arguments = arguments_of(call);
         let statements = &self.scope.function.body.stmts;
         let at = self.outermost.unwrap_or(self.at);
-        if leaves_early(&statements[at..], self.shape.is_fallible) {
+        if returns_early(&statements[at..])
+            || (!self.shape.is_fallible && has_question_mark(&statements[at..]))
+        {
             return None;
         }
         if let Some(written) = type_argument_of(call) {

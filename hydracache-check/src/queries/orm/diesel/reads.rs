@@ -44,7 +44,7 @@ pub(super) fn call(flow: &mut Flow<'_>, call: &Call<'_>) -> Option<Value> {
         (None, "sql", [sql]) if call.may_be_from("diesel") => flow.fragment(sql),
         (None, "count_star", []) => Value::Expression,
         (None, "exists", [Value::Query(id)]) => {
-            flow.findings.queries[*id].set_narrowed(true);
+            flow.findings.queries[*id].narrow();
             Value::Expression
         }
         (None, "select" | "copy_to", [_]) if call.may_be_from("diesel") => Value::Built(None),
@@ -97,7 +97,7 @@ fn clause(flow: &mut Flow<'_>, id: QueryId, method: &Method<'_>) -> Option<Value
         ("filter", [condition]) => query.filter(condition, flow.catalog, flow.schema),
         ("or_filter", [_]) => query.widen(),
         ("single_value", []) => return Some(Value::Expression),
-        ("count", []) => query.set_narrowed(true),
+        ("count", []) => query.narrow(),
         ("on", [condition]) => query.join_condition = Some(condition.clone()),
         // These take a column from a table or an alias, and read no rows.
         ("field" | "fields", [_]) | ("primary_key", []) => {
@@ -148,7 +148,7 @@ fn children(flow: &mut Flow<'_>, row: &Value, parent: &Value) -> Option<Value> {
     let mut part = Part::whole(table);
     match structs::foreign_key(flow.catalog, row, parent) {
         Some(column) => _ = part.selectors.insert(column),
-        None => flow.findings.mention(&Column { table, name: ALL.to_owned() }, true),
+        None => flow.findings.filter_by(&Column { table, name: ALL.to_owned() }),
     }
     Some(Value::Query(flow.findings.query(vec![part], Value::Unknown)))
 }

@@ -63,7 +63,7 @@ pub(super) fn select(flow: &mut Flow<'_>, row: &Value) -> Option<Value> {
             } else {
                 let table = table?;
                 let name = column_of(&catalog.tables[table], field).unwrap_or(ALL).to_owned();
-                flow.findings.mention(&Column { table, name }, false);
+                flow.findings.mention(&Column { table, name });
             }
         }
         Some(Value::Selection(path.clone()))

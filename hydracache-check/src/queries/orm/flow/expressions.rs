@@ -12,7 +12,10 @@ impl Flow<'_> {
         let value = self.evaluate(expr);
         if let Value::Columns(columns) = &value {
             for column in columns {
-                self.findings.mention(column, self.clause == Clause::Filter);
+                match self.clause {
+                    Clause::Filter => self.findings.filter_by(column),
+                    _ => self.findings.mention(column),
+                }
                 if self.clause != Clause::Selection {
                     self.findings.decide_by(column, self.clause == Clause::Order);
                 }

@@ -78,7 +78,7 @@ fn join_method(flow: &mut Flow<'_>, method: &Method<'_>) -> Option<Value> {
     };
     let end = follow(flow, id, route, target, join);
     if method.name == "with" {
-        flow.findings.queries[id].set_narrowed(false);
+        flow.findings.queries[id].select_all();
     } else if is_selected {
         select_also(flow, &Value::Query(id), &end.map(Value::Entity).unwrap_or_default());
     }
@@ -155,7 +155,7 @@ fn select_also(flow: &mut Flow<'_>, receiver: &Value, target: &Value) -> Option<
             Some(part) => part.selects_all = true,
             None => query.parts.push(Part::whole(table)),
         },
-        None => query.set_narrowed(false),
+        None => query.select_all(),
     }
     let mut rows = match std::mem::take(&mut query.row) {
         Value::Tuple(rows) => rows,

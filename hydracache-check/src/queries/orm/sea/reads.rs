@@ -44,7 +44,7 @@ fn filter_by(flow: &mut Flow<'_>, id: QueryId, key: &str) -> Value {
         if column.name != ALL {
             main.selectors.insert(column.name.clone());
         }
-        flow.findings.mention(&column, true);
+        flow.findings.filter_by(&column);
     }
     Value::Query(id)
 }
@@ -54,7 +54,7 @@ pub(super) fn method(flow: &mut Flow<'_>, method: &Method<'_>) -> Option<Value> 
     let is_statement = receiver.is_statement() || *receiver == Value::UnknownSql;
     match (receiver, method.name, method.arguments) {
         (Value::Query(id), "count" | "exists", [_]) => {
-            flow.findings.queries[*id].set_narrowed(true);
+            flow.findings.queries[*id].narrow();
             return Some(Value::Unknown);
         }
         (_, "one" | "all" | "require_one" | "stream" | "count" | "exists", [_])
@@ -117,8 +117,8 @@ fn clause(flow: &mut Flow<'_>, id: QueryId, method: &Method<'_>) -> Option<Value
     let query = &mut flow.findings.queries[id];
     match (method.name, method.arguments) {
         ("filter" | "and_where", [condition]) => query.filter(condition, flow.catalog, flow.schema),
-        ("select_only", []) => query.set_narrowed(true),
-        ("select_except", [_]) => query.set_narrowed(false),
+        ("select_only", []) => query.narrow(),
+        ("select_except", [_]) => query.select_all(),
         ("into_model" | "into_tuple" | "into_json" | "into_values", []) => {
             query.row = method.output.clone().unwrap_or_default();
         }
@@ -154,8 +154,7 @@ fn select_partial(flow: &mut Flow<'_>, row: &Value) -> Option<()> {
                 let table = table?;
                 let name = attributes::text(&field.attrs, "from_col")
                     .or_else(|| field.ident.as_ref().map(name_of))?;
-                flow.findings
-                    .mention(&Column { table, name: sql_name(catalog, table, &name).to_owned() }, false);
+                flow.findings.mention(&Column { table, name: sql_name(catalog, table, &name).to_owned() });
             }
         }
         is_known.then_some(())

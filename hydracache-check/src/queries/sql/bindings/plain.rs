@@ -41,7 +41,7 @@ pub(super) struct Plain<'q> {
 /// a page in the view's order.
 pub(super) fn of_view(query: &Query, reading: &Reading, schema: &Schema) -> Option<Vec<Names>> {
     let plain = Plain::of(query, reading, schema)?;
-    if plain.has_limit() || !plain.optional.is_empty() { None } else { plain.deciding(true) }
+    if plain.has_limit() || !plain.optional.is_empty() { None } else { plain.deciding_in_page() }
 }
 
 impl<'q> Plain<'q> {
@@ -157,12 +157,17 @@ impl<'q> Plain<'q> {
         !single.contains(&false)
     }
 
-    /// The deciding columns of each use. `None` if those of the order are unknown.
-    pub(super) fn deciding(&self, is_page: bool) -> Option<Vec<Names>> {
-        let order = if is_page { self.places_of_order()? } else { Vec::new() };
-        let mut all = vec![Names::new(); self.relations.len()];
-        for place in self.conditions.iter().chain(&order) {
-            all[place.of_use].insert(place.column.clone());
+    /// The deciding columns of each use, if the result has all rows that pass the filters.
+    pub(super) fn deciding(&self) -> Vec<Names> {
+        let of_use = |at: usize| self.conditions.iter().filter(move |place| place.of_use == at);
+        (0..self.relations.len()).map(|at| of_use(at).map(|place| place.column.clone()).collect()).collect()
+    }
+
+    /// The same with the columns of the order. `None` if those are unknown.
+    pub(super) fn deciding_in_page(&self) -> Option<Vec<Names>> {
+        let mut all = self.deciding();
+        for place in self.places_of_order()? {
+            all[place.of_use].insert(place.column);
         }
         Some(all)
     }

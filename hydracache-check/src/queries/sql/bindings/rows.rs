@@ -27,10 +27,8 @@ pub(super) fn add(
         return;
     }
     let is_page = is_limited && !plain.has_one_row();
-    let (Some(deciding), Some(outputs)) = (plain.deciding(is_page), outputs_of(&plain, fetched, schema))
-    else {
-        return;
-    };
+    let deciding = if is_page { plain.deciding_in_page() } else { Some(plain.deciding()) };
+    let (Some(deciding), Some(outputs)) = (deciding, outputs_of(&plain, fetched, schema)) else { return };
     let returned = fetched.columns.among(&plain.select.projection, &outputs).into_iter();
     let bindings =
         returned.map(|(place, value)| (place, Binding::new(function, BTreeSet::from([value])).lenient()));

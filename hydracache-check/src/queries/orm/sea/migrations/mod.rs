@@ -10,7 +10,7 @@ mod terms;
 mod walk;
 
 use self::builders::Kind;
-use self::walk::{History, Walk};
+use self::walk::{History, Runs, Walk};
 use super::is_declaration;
 use crate::queries::orm::catalog::Catalog;
 use crate::schema::{Action, Reference, Schema};
@@ -27,15 +27,15 @@ pub(crate) fn declare_migrations(catalog: &Catalog<'_>, schema: &mut Schema) {
     let mut walk = Walk::new(catalog);
     // What only a `down` calls must not be taken for other code below.
     for (down, _) in source.methods("MigrationTrait", "down") {
-        walk.run(down, false);
+        walk.run(down, Runs::Possibly);
     }
     walk.history = History::default();
     for (up, is_certain) in in_order(source) {
-        walk.run(up, is_certain);
+        walk.run(up, if is_certain { Runs::Certainly } else { Runs::Possibly });
     }
     for (id, function) in source.functions.iter().enumerate() {
         if !walk.visited.contains(&id) && builds_key(function) {
-            walk.run(id, false);
+            walk.run(id, Runs::Possibly);
         }
     }
     merge(walk.history, schema);

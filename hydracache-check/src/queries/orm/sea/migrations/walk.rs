@@ -22,6 +22,12 @@ use crate::source::{
 const MAX_CALLS: usize = 10_000;
 const MAX_DEPTH: usize = 16;
 
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Runs {
+    Certainly,
+    Possibly,
+}
+
 #[derive(Default)]
 pub(super) struct History {
     pub(super) scripts: Vec<String>,
@@ -67,9 +73,9 @@ impl<'a> Walk<'a> {
         }
     }
 
-    pub(super) fn run(&mut self, function: FunctionId, is_certain: bool) {
+    pub(super) fn run(&mut self, function: FunctionId, runs: Runs) {
         self.calls = 0;
-        self.may_have_ended = !is_certain;
+        self.may_have_ended = runs == Runs::Possibly;
         self.enter(function, Vec::new());
         // The walk has lost track of these, but they were built to be run.
         self.may_have_ended = true;
