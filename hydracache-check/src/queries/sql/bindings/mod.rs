@@ -59,7 +59,9 @@ pub(super) fn add(parsed: &Statement, words: &[&str], bound: &Bound, schema: &Sc
     }
 
     match (parsed, &bound.rows) {
-        (Statement::CreateView(view), _) => reading.deciding = plain::of_view(&view.query, reading, schema),
+        (Statement::CreateView(view), _) => {
+            reading.deciding = plain::of_view(&view.query, reading, schema);
+        }
         (Statement::Query(query), Some((function, fetched))) => {
             rows::add(query, *function, fetched, schema, reading);
         }
