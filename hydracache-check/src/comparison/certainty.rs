@@ -1,8 +1,8 @@
 //! How sure a comparison must be of a gap.
 
 use super::absences::Cached;
+use crate::model::effects::Use;
 use crate::program::Read;
-use crate::queries::effects::Use;
 
 /// A rule that may be wrong about a right program must not apply to `Sure`.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::attributes::Attributes;
 use super::tags::SchemaTags;
-use crate::queries::effects::{Doubt, Effects, Statement};
+use crate::model::effects::{Doubt, Effects, Statement};
 use crate::source::{FunctionId, Source, reachable};
 
 pub(crate) struct Graph {

@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use super::graph::Graph;
-use crate::queries::completion::{QueryOn, Shared};
-use crate::queries::effects::Effects;
+use crate::model::completion::{QueryOn, Shared};
+use crate::model::effects::Effects;
 use crate::source::{FunctionId, Source, reachable};
 
 /// The functions that look up such a transaction, by themselves or through a helper.

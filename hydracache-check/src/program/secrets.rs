@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use super::{Program, column_tag};
-use crate::queries::bindings::{Id, Value};
-use crate::queries::effects::Use;
+use crate::model::bindings::{Id, Value};
+use crate::model::effects::Use;
 use crate::source::{FunctionId, KEEP_TEXT};
 
 const CHANGE_CASE: [&str; 4] = ["to_ascii_lowercase", "to_ascii_uppercase", "to_lowercase", "to_uppercase"];

@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::join;
+use crate::model::bindings::Binding;
+use crate::model::effects::{Kind, Statement};
 use crate::program::Program;
-use crate::queries::bindings::Binding;
-use crate::queries::effects::{Kind, Statement};
 use crate::source::{FunctionId, reachable};
 
 pub(crate) fn bindings(program: &Program) -> BTreeMap<String, BTreeSet<String>> {

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::join;
 use super::summary::counted;
 use crate::comparison::{Loss, Reason};
-use crate::edit::Plan;
+use crate::fix::Plan;
 use crate::program::Program;
 use crate::source::{FunctionId, read_text};
 

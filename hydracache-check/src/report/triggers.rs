@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use super::join;
 use crate::comparison::{Finding, Gap};
+use crate::model::effects::{ALL, Kind, Names, overlap};
 use crate::program::Program;
-use crate::queries::effects::{ALL, Kind, Names, overlap};
 use crate::schema::{Code, Schema, Trigger};
 use crate::tokens;
 

@@ -5,12 +5,13 @@ use std::collections::BTreeSet;
 use hydracache_runtime::check_support::Row;
 
 use super::{Choice, Fix};
-use crate::comparison::ids::Selection;
-use crate::comparison::template::Template;
-use crate::comparison::wrong_ids::id_column;
-use crate::comparison::{Gap, rows};
-use crate::queries::bindings::{Binding, Value};
-use crate::queries::effects::{ALL, Kind, Use};
+use crate::comparison::Gap;
+use crate::comparison::ids::row_tags;
+use crate::comparison::ids::selection::Selection;
+use crate::comparison::ids::template::Template;
+use crate::comparison::ids::wrong_ids::id_column;
+use crate::model::bindings::{Binding, Value};
+use crate::model::effects::{ALL, Kind, Use};
 
 /// How an id begins that the user must fill in.
 pub(crate) const UNKNOWN_ID: &str = "<the row's ";
@@ -72,8 +73,8 @@ impl Choice<'_> {
         let Gap { concern, responsible, obstacle: None, .. } = self.gap else { return None };
         let mut tags = Vec::new();
         for used in &concern.uses {
-            let (_, key) = rows::key_of(self.program, concern.read, used)?;
-            let link = rows::link(self.program, concern.read, used, *responsible, &concern.change)?;
+            let (_, key) = row_tags::key_of(self.program, concern.read, used)?;
+            let link = row_tags::link(self.program, concern.read, used, *responsible, &concern.change)?;
             let mut templates = self.tags.iter().filter_map(|tag| Template::of(tag));
             let template = templates.find(|template| template.refers_to(&key))?;
             if link.tags.of_read.len() > 1 {

@@ -1,0 +1,257 @@
+//! A `SELECT` while the program builds it.
+
+use crate::model::bindings::Bindings;
+use crate::model::effects::{ALL, Names, Refused, ReturnedRows, all_columns};
+use crate::orm::catalog::Catalog;
+use crate::orm::value::{Column, Equality, JoinCondition, Operand, Relation, TableId, Value};
+use crate::schema::Schema;
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Query {
+    pub(crate) line: usize,
+    /// The main table comes first.
+    pub(crate) parts: Vec<Part>,
+    /// What running it returns.
+    pub(crate) row: Value,
+    /// Diesel's `on`, for the join that takes this query.
+    pub(crate) join_condition: Option<Value>,
+    /// Whether it lists the columns to select.
+    pub(crate) is_narrowed: bool,
+    /// Whether another query or a write has taken its place.
+    pub(crate) is_consumed: bool,
+    /// Whether it has a join that is neither an inner nor a left one.
+    pub(crate) has_right_join: bool,
+    /// Of a join: a row of the second table matters only if it has the value of the first column.
+    pub(crate) equal_columns: Vec<(Column, Column)>,
+}
+
+/// One table in a query.
+#[derive(Clone, Debug, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "independent facts")]
+pub(crate) struct Part {
+    pub(crate) table: TableId,
+    pub(crate) selects_all: bool,
+    /// The columns that the ORM adds, such as the keys of a join.
+    pub(crate) columns: Names,
+    pub(crate) selectors: Names,
+    /// Whether a new row cannot change the result.
+    pub(crate) by_key: bool,
+    /// The columns of other tables that its key must equal.
+    pub(crate) joined_to: Names,
+    pub(crate) is_left_joined: bool,
+    pub(crate) is_required: bool,
+    pub(crate) bindings: Bindings,
+    pub(crate) refused: Refused,
+    pub(crate) rows: Option<ReturnedRows>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(crate) enum Join {
+    Inner,
+    Left,
+    Other,
+}
+
+impl Part {
+    pub(crate) fn whole(table: TableId) -> Self {
+        Self { table, selects_all: true, ..Self::default() }
+    }
+
+    pub(crate) fn unselected(table: TableId) -> Self {
+        Self { table, ..Self::default() }
+    }
+
+    /// A table whose rows other code has chosen.
+    pub(crate) fn given(table: TableId) -> Self {
+        Self { table, by_key: true, ..Self::default() }
+    }
+}
+
+impl Query {
+    pub(crate) fn main_table(&self) -> Option<TableId> {
+        self.parts.first().map(|part| part.table)
+    }
+
+    pub(crate) fn narrow(&mut self) {
+        self.set_narrowed(true);
+    }
+
+    pub(crate) fn select_all(&mut self) {
+        self.set_narrowed(false);
+    }
+
+    pub(crate) fn set_narrowed(&mut self, is_narrowed: bool) {
+        self.is_narrowed = is_narrowed;
+        for part in &mut self.parts {
+            part.selects_all = !is_narrowed;
+        }
+    }
+
+    pub(crate) fn find_by_key(&mut self, catalog: &Catalog<'_>, schema: &Schema) {
+        let Some(main) = self.parts.first_mut() else { return };
+        let table = &catalog.tables[main.table];
+        main.selectors.extend(table.key.iter().cloned());
+        main.by_key |= is_new_key(catalog, schema, main.table, &table.key);
+    }
+
+    pub(crate) fn filter(&mut self, condition: &Value, catalog: &Catalog<'_>, schema: &Schema) {
+        let Value::Equalities(equalities) = condition else { return };
+        for Equality { column, operand } in equalities {
+            let Some(part) = self.only_part(column.table) else { continue };
+            // Only a parameter can be the id in a tag, but a literal also finds one row.
+            if *operand == Operand::Parameter {
+                part.selectors.insert(column.name.clone());
+            }
+            if matches!(operand, Operand::Parameter | Operand::Literal) {
+                part.by_key |= is_new_key(catalog, schema, column.table, std::slice::from_ref(&column.name));
+            }
+        }
+    }
+
+    /// After an `OR`, the earlier conditions no longer limit the rows.
+    pub(crate) fn widen(&mut self) {
+        for part in &mut self.parts {
+            part.columns.append(&mut part.selectors);
+            part.by_key = false;
+        }
+    }
+
+    /// Adds `joined`, which is the end of `relation`.
+    pub(crate) fn join(
+        &mut self,
+        relation: &Relation,
+        mut joined: Part,
+        join: Join,
+        catalog: &Catalog<'_>,
+        schema: &Schema,
+    ) {
+        let keys = JoinKeys::of(relation, catalog, schema);
+        self.add_equal_columns(relation, &keys, join);
+        joined.is_left_joined = join == Join::Left;
+        self.has_right_join |= join == Join::Other;
+        // A new parent has no children yet. So it shows up only in an outer join that starts from it.
+        if keys.ends_at_parent && join != Join::Other {
+            joined.by_key = true;
+            joined.joined_to.clone_from(&keys.from_columns);
+        }
+        if let Some(start) =
+            self.only_part(relation.from).filter(|_| keys.starts_at_parent && join == Join::Inner)
+        {
+            start.by_key = true;
+            start.joined_to.clone_from(&keys.to_columns);
+        }
+        joined.columns.extend(keys.to_columns);
+        if self.parts.iter().all(|part| part.table != relation.from) {
+            self.parts.push(Part::unselected(relation.from));
+        }
+        for start in self.parts.iter_mut().filter(|part| part.table == relation.from) {
+            start.columns.extend(keys.from_columns.iter().cloned());
+        }
+        self.parts.push(joined);
+    }
+
+    fn add_equal_columns(&mut self, relation: &Relation, keys: &JoinKeys, join: Join) {
+        let column = |table, names: &Names| {
+            let name = names.first().filter(|name| names.len() == 1 && *name != ALL)?;
+            Some(Column { table, name: name.clone() })
+        };
+        let from = column(relation.from, &keys.from_columns);
+        let to = column(relation.to, &keys.to_columns);
+        let (Some(from), Some(to), true) = (from, to, keys.conditions.is_empty()) else { return };
+        match join {
+            Join::Inner => self.equal_columns.extend([(from.clone(), to.clone()), (to, from)]),
+            Join::Left => self.equal_columns.push((from, to)),
+            Join::Other => {}
+        }
+    }
+
+    /// Makes this query cover `other`, which another branch has built.
+    pub(crate) fn cover(&mut self, other: Self) {
+        self.is_narrowed &= other.is_narrowed;
+        self.equal_columns.retain(|pair| other.equal_columns.contains(pair));
+        for (at, theirs) in other.parts.into_iter().enumerate() {
+            match self.parts.get_mut(at) {
+                Some(ours) if ours.table == theirs.table => {
+                    ours.selects_all |= theirs.selects_all;
+                    ours.by_key &= theirs.by_key;
+                    ours.joined_to.retain(|name| theirs.joined_to.contains(name));
+                    ours.columns.extend(theirs.columns);
+                    ours.columns.extend(ours.selectors.union(&theirs.selectors).cloned());
+                    ours.selectors.retain(|name| theirs.selectors.contains(name));
+                }
+                _ => self.parts.push(theirs),
+            }
+        }
+    }
+
+    /// `None` in a self-join, where a column could belong to either side.
+    pub(crate) fn position_of(&self, table: TableId) -> Option<usize> {
+        let first = self.parts.iter().position(|part| part.table == table)?;
+        self.parts[first + 1..].iter().all(|part| part.table != table).then_some(first)
+    }
+
+    fn only_part(&mut self, table: TableId) -> Option<&mut Part> {
+        self.position_of(table).map(|at| &mut self.parts[at])
+    }
+}
+
+/// The columns that a join compares.
+#[derive(Default)]
+pub(crate) struct JoinKeys {
+    pub(crate) from_columns: Names,
+    pub(crate) to_columns: Names,
+    /// The custom conditions, whose columns are not among those above.
+    pub(crate) conditions: Vec<JoinCondition>,
+    pub(crate) starts_at_parent: bool,
+    pub(crate) ends_at_parent: bool,
+}
+
+impl JoinKeys {
+    pub(crate) fn of(relation: &Relation, catalog: &Catalog<'_>, schema: &Schema) -> Self {
+        let candidates = if relation.from_columns.is_empty() {
+            catalog.foreign_keys_between(relation.from, relation.to)
+        } else {
+            vec![relation.clone()]
+        };
+        let mut conditions = relation.conditions.clone();
+        if relation.from_columns.is_empty() {
+            conditions.extend(candidates.iter().flat_map(|key| key.conditions.clone()));
+        }
+        if candidates.is_empty() {
+            return Self {
+                from_columns: all_columns(),
+                to_columns: all_columns(),
+                conditions,
+                ..Self::default()
+            };
+        }
+        let starts_at_key =
+            candidates.iter().all(|key| is_new_key(catalog, schema, key.from, &key.from_columns));
+        let ends_at_key = candidates.iter().all(|key| is_new_key(catalog, schema, key.to, &key.to_columns));
+        // If two primary keys are compared, either row may be inserted last. A custom condition may join rows
+        // whose keys differ.
+        let has_one_parent = starts_at_key != ends_at_key && conditions.is_empty();
+        Self {
+            from_columns: candidates.iter().flat_map(|key| key.from_columns.clone()).collect(),
+            to_columns: candidates.iter().flat_map(|key| key.to_columns.clone()).collect(),
+            starts_at_parent: has_one_parent
+                && starts_at_key
+                && candidates.iter().all(|key| refers_to_end(catalog, schema, &key.reversed())),
+            ends_at_parent: has_one_parent
+                && ends_at_key
+                && candidates.iter().all(|key| refers_to_end(catalog, schema, key)),
+            conditions,
+        }
+    }
+}
+
+/// Whether the row at the end of the relation exists before any row that is joined to it.
+fn refers_to_end(catalog: &Catalog<'_>, schema: &Schema, relation: &Relation) -> bool {
+    let [column] = &relation.from_columns[..] else { return false };
+    schema.is_referred_to(&catalog.tables[relation.to].name, &catalog.tables[relation.from].name, column)
+}
+
+/// Whether `columns` is a primary key whose value is new with each row.
+fn is_new_key(catalog: &Catalog<'_>, schema: &Schema, table: TableId, columns: &[String]) -> bool {
+    matches!(columns, [only] if schema.key_of(&catalog.tables[table].name) == Some(only))
+}

@@ -1,0 +1,162 @@
+//! Where a `SELECT` starts, what it selects, and where it runs.
+
+use super::sql_name;
+use super::writes::may_run;
+use crate::model::effects::ALL;
+use crate::orm::catalog::{Scope, attributes};
+use crate::orm::findings::Part;
+use crate::orm::flow::{Call, Flow, Method};
+use crate::orm::value::{Column, QueryId, TableId, Value};
+use crate::source::name_of;
+
+pub(super) fn call(flow: &mut Flow<'_>, call: &Call<'_>) -> Option<Value> {
+    Some(match (call.owner.as_ref()?, call.name, call.arguments) {
+        (_, "find_by_statement", [statement]) => flow.raw_statement(statement),
+        (Value::Entity(table), "find", []) => Value::Query(find(flow, *table, false)),
+        (Value::Entity(table), "load", []) => Value::Query(find(flow, *table, true)),
+        (Value::Entity(table), name, [_]) if name.starts_with("find_by_") => {
+            let id = find(flow, *table, false);
+            filter_by(flow, id, name.strip_prefix("find_by_")?)
+        }
+        // `Column::iter()` and `Column::from_str(..)` can give any column.
+        (any @ Value::Columns(_), ..) => any.clone(),
+        (Value::Unknown, "find", []) | (Value::Unknown, "find_by_id", [_])
+            if flow.catalog.functions_named(call.name).is_none() =>
+        {
+            flow.findings.unknown_read("its table is unknown");
+            Value::Built(None)
+        }
+        _ => return None,
+    })
+}
+
+fn find(flow: &mut Flow<'_>, table: TableId, is_nested: bool) -> QueryId {
+    flow.findings.query(vec![Part::whole(table)], Value::Model { table, is_nested })
+}
+
+/// `key` is `id` for the primary key, or the name of a unique key.
+fn filter_by(flow: &mut Flow<'_>, id: QueryId, key: &str) -> Value {
+    let query = &mut flow.findings.queries[id];
+    if key == "id" {
+        query.find_by_key(flow.catalog, flow.schema);
+    } else if let Some(main) = query.parts.first_mut() {
+        let column = Column { table: main.table, name: sql_name(flow.catalog, main.table, key).to_owned() };
+        if column.name != ALL {
+            main.selectors.insert(column.name.clone());
+        }
+        flow.findings.filter_by(&column);
+    }
+    Value::Query(id)
+}
+
+pub(super) fn method(flow: &mut Flow<'_>, method: &Method<'_>) -> Option<Value> {
+    let receiver = &method.receiver;
+    let is_statement = receiver.is_statement() || *receiver == Value::UnknownSql;
+    match (receiver, method.name, method.arguments) {
+        (Value::Query(id), "count" | "exists", [_]) => {
+            flow.findings.queries[*id].narrow();
+            return Some(Value::Unknown);
+        }
+        (_, "one" | "all" | "require_one" | "stream" | "count" | "exists", [_])
+            if is_statement || may_run(flow, method) =>
+        {
+            return Some(flow.fetch(receiver, method.name));
+        }
+        (_, "fetch" | "fetch_page" | "fetch_and_next" | "into_stream", _) if is_statement => {
+            return Some(flow.fetch(receiver, method.name));
+        }
+        (Value::Unknown | Value::UnknownSql, "paginate", [_, _])
+            if flow.catalog.functions_named("paginate").is_none() =>
+        {
+            return Some(flow.fetch(receiver, method.name));
+        }
+        (_, "from_raw_sql", [statement]) => {
+            let id = flow.continued(receiver)?;
+            // The entity gives only the type of the rows.
+            flow.findings.queries[id].parts.clear();
+            flow.fetch(&flow.raw_statement(statement), method.name);
+            return Some(Value::Query(id));
+        }
+        (_, "into_partial_model" | "stream_partial_model", _) => {
+            let id = flow.continued(receiver)?;
+            let row = method.output.clone().unwrap_or_default();
+            // The turbofish of a pair has a second type, which `output` lacks.
+            let is_known = select_partial(flow, &row).is_some()
+                && !matches!(flow.findings.queries[id].row, Value::Tuple(_));
+            flow.findings.queries[id].set_narrowed(is_known);
+            flow.findings.queries[id].row = row;
+            return Some(Value::Query(id));
+        }
+        (
+            _,
+            "column"
+            | "columns"
+            | "column_as"
+            | "select_column"
+            | "select_column_as"
+            | "expr"
+            | "exprs"
+            | "expr_as"
+            | "order_by"
+            | "order_by_with_nulls"
+            | "group_by"
+            | "group_by_col"
+            | "group_by_columns"
+            | "distinct_on",
+            [selected, ..],
+        ) if is_statement => {
+            flow.findings.has_unknown_columns |= !unqualified(selected).has_known_columns();
+        }
+        (Value::Query(id), ..) => return clause(flow, *id, method),
+        _ => return None,
+    }
+    Some(receiver.clone())
+}
+
+fn clause(flow: &mut Flow<'_>, id: QueryId, method: &Method<'_>) -> Option<Value> {
+    let query = &mut flow.findings.queries[id];
+    match (method.name, method.arguments) {
+        ("filter" | "and_where", [condition]) => query.filter(condition, flow.catalog, flow.schema),
+        ("select_only", []) => query.narrow(),
+        ("select_except", [_]) => query.select_all(),
+        ("into_model" | "into_tuple" | "into_json" | "into_values", []) => {
+            query.row = method.output.clone().unwrap_or_default();
+        }
+        (name, [_]) => return Some(filter_by(flow, id, name.strip_prefix("filter_by_")?)),
+        _ => return None,
+    }
+    Some(Value::Query(id))
+}
+
+/// The column in `(Entity, Column::Name)`.
+pub(super) fn unqualified(column: &Value) -> &Value {
+    match column {
+        Value::Tuple(parts) => parts.last().unwrap_or(column),
+        _ => column,
+    }
+}
+
+/// Records what a `DerivePartialModel` selects. Returns `None` if it may select more.
+fn select_partial(flow: &mut Flow<'_>, row: &Value) -> Option<()> {
+    let Value::Own(path, _) = row else { return None };
+    let catalog = flow.catalog;
+    let (module, item) = catalog.struct_at(path)?;
+    flow.in_scope(Scope::of_struct(module, item), |flow| {
+        let table = attributes::path(&item.attrs, "entity")
+            .and_then(|path| catalog.value_of_name(flow.scope, &path).entity());
+        let mut is_known = true;
+        for field in item.fields.iter().filter(|field| !attributes::has(&field.attrs, "skip")) {
+            if let Some(expression) = attributes::code(&field.attrs, "from_expr") {
+                is_known &= flow.value(&expression).has_known_columns();
+            } else if attributes::has(&field.attrs, "nested") {
+                is_known &= select_partial(flow, &catalog.value_of_type(flow.scope, &field.ty)).is_some();
+            } else {
+                let table = table?;
+                let name = attributes::text(&field.attrs, "from_col")
+                    .or_else(|| field.ident.as_ref().map(name_of))?;
+                flow.findings.mention(&Column { table, name: sql_name(catalog, table, &name).to_owned() });
+            }
+        }
+        is_known.then_some(())
+    })
+}

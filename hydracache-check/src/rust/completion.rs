@@ -1,0 +1,88 @@
+//! Collects what tells whether a function's writes are committed when it returns.
+
+use super::closures::{Parameters, is_code};
+use super::connections::{Connections, foreign_names};
+use super::fields::Fields;
+use super::layers::Layers;
+use super::scope::{Scope, Types, has_type};
+use super::tasks::{is_closure_type, is_future_type, may_run_statements};
+use super::transactions;
+use crate::model::completion::{Completion, Execution};
+use crate::source::{ItemPath, Source};
+
+/// What has been found out about types and callees, for all bodies.
+#[derive(Default)]
+pub(super) struct Known {
+    connections: Connections,
+    layers: Layers,
+    local_errors: Fields<bool>,
+    prepared_statements: Fields<bool>,
+    pub(super) parameters: Parameters,
+}
+
+impl Known {
+    pub(super) fn of(source: &Source) -> Self {
+        Self { layers: Layers::of(source), ..Self::default() }
+    }
+}
+
+/// `scope` must have only the parameters. The walk through the body adds the tasks and loops.
+pub(super) fn read(scope: &Scope, known: &Known) -> Completion {
+    let returned = scope.returned_types();
+    let transaction = transactions::read(scope, &returned, &known.connections, &known.layers);
+    Completion {
+        execution: execution(scope, &returned, transaction.prepares_statement, known),
+        transaction,
+        has_local_error: scope.function.is_async()
+            && known.local_errors.search(scope, &returned, is_local_error),
+        takes_code: scope.variables.iter().any(|parameter| has_type(&parameter.types, is_code)),
+        ..Completion::default()
+    }
+}
+
+fn execution(scope: &Scope, returned: &Types, prepares: bool, known: &Known) -> Execution {
+    let function = scope.function;
+    let takes_builder =
+        scope.variables.iter().any(|parameter| has_type(&parameter.types, |name| name == "QueryBuilder"));
+    if function.signature.is_none() || takes_builder {
+        Execution::ByCaller
+    } else if has_type(returned, is_closure_type) {
+        Execution::ReturnsClosure
+    } else if prepares && may_keep_statement(scope, returned, known) {
+        Execution::Stores
+    } else if !function.is_async() && has_type(returned, is_query_type) {
+        Execution::ByCaller
+    } else if !function.is_async() && has_type(returned, is_lazy_type) {
+        Execution::Lazy
+    } else if may_run_statements(function) {
+        Execution::Runs
+    } else {
+        Execution::Unknown
+    }
+}
+
+/// As a constructor does that prepares the statements of a repository.
+fn may_keep_statement(scope: &Scope, returned: &Types, known: &Known) -> bool {
+    let is_statement = |scope: &Scope, types: &Types| {
+        let fits = |name: &str| name.ends_with("Statement");
+        has_type(types, fits) && foreign_names(scope, types).any(fits)
+    };
+    let receiver = scope.variables.first().filter(|first| first.name == "self");
+    let mut holders = [returned].into_iter().chain(receiver.map(|receiver| &receiver.types));
+    holders.any(|types| known.prepared_statements.search(scope, types, is_statement))
+}
+
+/// An attribute holds the error across an `await`, so the function's future would no longer be `Send`.
+fn is_local_error(_: &Scope, types: &Types) -> bool {
+    let is_trait = |path: &ItemPath| matches!(&path[..], [first, module, name] if (first == "std" || first == "core") && module == "error" && name == "Error");
+    types.iter().any(is_trait) && !has_type(types, |name| name == "Send")
+}
+
+fn is_lazy_type(name: &str) -> bool {
+    is_future_type(name) || name.ends_with("Stream") || name == "Iterator"
+}
+
+fn is_query_type(name: &str) -> bool {
+    matches!(name, "str" | "Query" | "QueryAs" | "QueryScalar" | "QueryBuilder" | "RawSql" | "SqlQuery")
+        || name.ends_with("Statement")
+}

@@ -1,0 +1,90 @@
+//! Finds the SQL strings, calls and manual invalidations in each function's body.
+//!
+//! | file | job |
+//! |---|---|
+//! | `index.rs` | looks up functions and types |
+//! | `scope.rs` | the variables of one function, and their declared types |
+//! | `expressions.rs` | the type of an expression |
+//! | `calls.rs` | which functions a call means |
+//! | `text.rs` | the value of a string expression |
+//! | `choices.rs`, `picks.rs` | the values of a string that contains an `if` or a `match` |
+//! | `lists.rs` | the values of a loop's variable |
+//! | `strings.rs` | collects a body's strings, and joins the pieces of a builder |
+//! | `bindings/` | which argument is bound to which parameter |
+//! | `manual.rs` | what a manual invalidation covers |
+//! | `fields.rs` | what the program's types contain |
+//! | `connections.rs`, `borrows.rs`, `handles.rs`, `transactions.rs` | who has a transaction, and who commits it |
+//! | `layers/` | which handler may have a layer's transaction |
+//! | `tasks.rs`, `closures.rs` | which code runs apart from its function |
+//! | `completion.rs` | whether a function runs its statements |
+//! | `body/` | walks a body, and asks the others |
+
+mod bindings;
+mod body;
+mod borrows;
+mod calls;
+mod choices;
+mod closures;
+mod completion;
+mod connections;
+mod expressions;
+mod fields;
+mod handles;
+mod index;
+mod layers;
+mod lists;
+mod manual;
+mod picks;
+mod scope;
+mod strings;
+mod tasks;
+mod text;
+mod transactions;
+
+use std::collections::BTreeSet;
+
+use syn::visit::Visit;
+
+use self::index::Index;
+use crate::model::effects::Effects;
+use crate::schema::Schema;
+use crate::source::{Function, FunctionKind, Source, last_word, strings_in};
+
+pub(crate) fn read(source: &Source, schema: &Schema) -> Vec<Effects> {
+    let index = Index::of(source);
+    let known = completion::Known::of(source);
+    let mut all = body::read_all(&index, schema, &known);
+    // Their users have these statements. As its own write, a constant would need its own invalidation.
+    for constant in index.inlined.take() {
+        all[constant] = Effects::default();
+    }
+    // The same holds for a macro whose calls were all expanded.
+    let called: BTreeSet<_> = all.iter().flat_map(|own| &own.callees).copied().collect();
+    for (id, function) in source.functions.iter().enumerate() {
+        if function.kind == FunctionKind::Macro
+            && !called.contains(&id)
+            && !all[id].statements.is_empty()
+            && !may_be_in_block(source, function)
+        {
+            all[id] = Effects::default();
+        }
+    }
+    all
+}
+
+/// Whether a call that is left in an `impl` block or a trait may be of this macro, or may have come from it.
+fn may_be_in_block(source: &Source, definition: &Function) -> bool {
+    struct Search<'a>(&'a Function, bool);
+
+    impl Visit<'_> for Search<'_> {
+        fn visit_item_macro(&mut self, _: &syn::ItemMacro) {}
+
+        fn visit_macro(&mut self, call: &syn::Macro) {
+            self.1 |= last_word(&call.path) == self.0.name || !strings_in(call.tokens.clone()).is_empty();
+        }
+    }
+
+    let mut search = Search(definition, false);
+    source.items().for_each(|(_, item)| search.visit_item(item));
+    search.1
+}

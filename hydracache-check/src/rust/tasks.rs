@@ -1,0 +1,192 @@
+//! Recognizes code that runs apart from its function: in a spawned task, or in a worker's loop.
+//!
+//! It also knows what the functions of other crates do with a closure.
+
+use syn::Expr;
+
+use super::scope::{Scope, has_type};
+use crate::source::{
+    Function, Macros, Node, Searchable, called_name, called_path, last_word, name_of, words,
+};
+use crate::vocabulary::drivers::{self, begins_transaction};
+
+const SPAWNS: [&str; 3] = ["spawn", "spawn_blocking", "spawn_local"];
+
+/// Whether the cache sees the cached calls in a part of a body.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Tracking {
+    Direct,
+    /// In a closure or an `async` block, which other code may spawn.
+    Deferred,
+    Tracked,
+    Untracked,
+}
+
+/// The methods of a `JoinSet`, a scope or a runtime that start a task.
+pub(super) fn is_spawn(name: &str) -> bool {
+    SPAWNS.contains(&name) || matches!(name, "spawn_on" | "spawn_scoped")
+}
+
+impl Scope<'_> {
+    /// Whether the expression starts a task whose handle is dropped or returned.
+    pub(super) fn detaches(&self, expr: &Expr, is_dropped: bool) -> bool {
+        let Some(path) = called_path(expr).map(words) else { return false };
+        path.last().is_some_and(|name| SPAWNS.contains(&&**name))
+            && self.functions_at(&path, None).is_empty()
+            && (is_dropped || has_type(&self.returned_types(), |name| name == "JoinHandle"))
+    }
+
+    pub(super) fn is_runtime_handle(&self, expr: &Expr) -> bool {
+        matches!(expr, Expr::MethodCall(call) if call.method == "handle")
+            || has_type(&self.types_of(expr), |name| name == "Handle")
+    }
+
+    /// What this function does to the cached calls in its arguments. `None` if it makes no difference.
+    pub(super) fn tracking_in(&self, path: &[String]) -> Option<Tracking> {
+        match &**path.last()? {
+            "untracked" | "untracked_sync" => Some(Tracking::Untracked),
+            "tracked" | "tracked_sync" => Some(Tracking::Tracked),
+            name if SPAWNS.contains(&name) || name == "block" => {
+                // The guesses for glob imports come first.
+                let resolved = self.resolve(path).pop()?;
+                match &*resolved[0] {
+                    "std" | "tokio" | "actix_web" | "actix_rt" | "rayon" => Some(Tracking::Untracked),
+                    "hydracache" => Some(Tracking::Tracked),
+                    _ => None,
+                }
+            }
+            _ => None,
+        }
+    }
+}
+
+/// Whether it is a loop that has no exit, or that waits for a timer or a channel.
+pub(super) fn is_worker_loop(expr: &Expr) -> bool {
+    if !matches!(expr, Expr::Loop(_) | Expr::While(_)) {
+        return false;
+    }
+    let leaves = |node: Node| matches!(node, Node::Expr(Expr::Break(_) | Expr::Return(_)));
+    let waits = |node: Node| matches!(node, Node::Expr(Expr::MethodCall(call)) if call.method == "tick" || call.method == "recv");
+    let has_exit = matches!(expr, Expr::While(_)) || expr.any_node(Macros::Parsed, leaves);
+    !has_exit || expr.any_node(Macros::Parsed, waits)
+}
+
+/// Whether it is a loop that may wait for something other than the database, as for a socket.
+pub(super) fn may_be_worker_loop(expr: &Expr) -> bool {
+    const WAITS: [&str; 9] =
+        ["accept", "changed", "incoming", "next_line", "notified", "recv", "recv_timeout", "sleep", "tick"];
+    let waits = |name: &str| WAITS.contains(&name);
+    match expr {
+        Expr::Loop(_) => has_call(expr, |name| waits(name) || name == "next"),
+        Expr::While(each) => is_awaited(&each.cond) || has_call(expr, waits),
+        Expr::ForLoop(each) => is_channel(&each.expr) || has_call(expr, waits),
+        _ => false,
+    }
+}
+
+fn is_awaited(condition: &Expr) -> bool {
+    match condition {
+        Expr::Let(binding) => is_awaited(&binding.expr),
+        Expr::Try(inner) => is_awaited(&inner.expr),
+        other => matches!(other, Expr::Await(_)),
+    }
+}
+
+fn is_channel(list: &Expr) -> bool {
+    match list {
+        Expr::Path(path) => matches!(last_word(&path.path).rsplit('_').next(), Some("rx" | "receiver")),
+        Expr::Reference(inner) => is_channel(&inner.expr),
+        Expr::MethodCall(call) => is_channel(&call.receiver),
+        _ => false,
+    }
+}
+
+/// Whether the expression has a call of a driver that sends a statement.
+pub(super) fn sends_statement(expr: &Expr) -> bool {
+    has_call(expr, drivers::sends_statement)
+}
+
+/// Whether it has a call that is named like those with which drivers and ORMs run a statement.
+pub(super) fn may_run_statements(function: &Function) -> bool {
+    has_call(&function.body, |name| drivers::may_run_statement(name, function.is_async()))
+}
+
+/// Whether it commits a transaction that was begun outside it.
+pub(super) fn commits_outer_transaction(expr: &Expr) -> bool {
+    has_call(expr, |name| name == "commit") && !has_call(expr, begins_transaction)
+}
+
+fn has_call(code: &impl Searchable, fits: impl Fn(&str) -> bool) -> bool {
+    code.any_node(
+        Macros::Parsed,
+        |node| matches!(node, Node::Expr(expr) if called_name(expr).is_some_and(|name| fits(&name_of(name)))),
+    )
+}
+
+pub(super) fn is_closure_type(name: &str) -> bool {
+    matches!(name.trim_start_matches("Async"), "Fn" | "FnMut" | "FnOnce")
+}
+
+pub(super) fn is_future_type(name: &str) -> bool {
+    name.ends_with("Future")
+}
+
+/// What another crate's function does with a closure or a future.
+#[derive(Clone, Copy)]
+pub(super) enum Runner {
+    /// Returns it inside another value.
+    Wraps,
+    /// Calls the closure. If that returns a future, the call must be awaited.
+    Calls,
+    /// Finishes it before it returns.
+    Blocks,
+    RunsIfAwaited,
+    Spawns,
+    /// Spawns it on a variable, such as a `JoinSet`.
+    SpawnsInGroup,
+    /// Stores it as the handler of a route.
+    Routes,
+    Unknown,
+}
+
+pub(super) fn runner_named(name: &str, arguments: usize) -> Runner {
+    match name {
+        "new" | "pin" | "Some" | "Ok" | "AssertUnwindSafe" | "tracked" | "tracked_sync" | "untracked"
+            if arguments == 1 =>
+        {
+            Runner::Wraps
+        }
+        "all"
+        | "and_then"
+        | "any"
+        | "filter"
+        | "filter_map"
+        | "find_map"
+        | "flat_map"
+        | "fold"
+        | "for_each"
+        | "for_each_concurrent"
+        | "inspect"
+        | "inspect_err"
+        | "map"
+        | "map_err"
+        | "map_or"
+        | "map_or_else"
+        | "ok_or_else"
+        | "or_else"
+        | "then"
+        | "try_fold"
+        | "try_for_each"
+        | "try_for_each_concurrent"
+        | "unwrap_or_else" => Runner::Calls,
+        "block_in_place" | "block_on" | "catch_unwind" | "in_scope" | "untracked_sync" => Runner::Blocks,
+        "block" | "call" | "interact" | "join" | "join_all" | "retry" | "run" | "scope" | "timeout"
+        | "try_join" | "try_join_all" => Runner::RunsIfAwaited,
+        "delete" | "fallback" | "get" | "patch" | "post" | "put" | "service_fn" | "to" if arguments == 1 => {
+            Runner::Routes
+        }
+        _ if SPAWNS.contains(&name) => Runner::Spawns,
+        _ if begins_transaction(name) => Runner::Blocks,
+        _ => Runner::Unknown,
+    }
+}
