@@ -62,7 +62,7 @@ impl<'a> Cascades<'a> {
     }
 
     /// A trigger changes other rows than its statement, so an equal change of the statement does not stand
-    /// for that of the trigger. For a cascade it does, and `inherited.rs` then corrects its bindings.
+    /// for that of the trigger. For a cascade it does, and `cascade_ids.rs` then corrects its bindings.
     fn add(&self, mut change: Change, changes: &mut Vec<Change>) {
         self.complete(&mut change);
         let is_known = changes.iter().any(|known| {

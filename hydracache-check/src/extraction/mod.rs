@@ -3,9 +3,9 @@
 //! `rust` walks each body, and hands its strings to `sql`. `orm` adds the queries of Diesel and SeaORM. The
 //! files here then add what the schema implies. The result is the `model`.
 
+mod cascade_ids;
 mod cascades;
-mod inherited;
-mod pieces;
+mod loose_pieces;
 mod triggers;
 mod views;
 
@@ -24,7 +24,7 @@ pub(crate) fn read(source: &Source, schema: &mut Schema) -> Vec<Effects> {
     for (function, own) in source.functions.iter().zip(&mut effects) {
         counters::add_from_code(function, own);
     }
-    pieces::add_possible(&mut effects, schema);
+    loose_pieces::add_possible(&mut effects, schema);
 
     let views = Views::of(schema);
     let cascades = Cascades::of(schema, &views);
@@ -33,7 +33,7 @@ pub(crate) fn read(source: &Source, schema: &mut Schema) -> Vec<Effects> {
             views.add_tables(statement);
             statement.confirm_joins(schema);
             cascades.add_to(statement);
-            inherited::add_bindings(&mut statement.changes, schema);
+            cascade_ids::add_bindings(&mut statement.changes, schema);
         }
         views.add_conditions(own);
     }

@@ -5,7 +5,7 @@ use std::collections::HashMap;
 use super::views::Views;
 use crate::model::effects::{Change, Kind, Names, Statement, overlap};
 use crate::schema::{Schema, Trigger};
-use crate::sql::routines::{self, Body};
+use crate::sql::routine_bodies::{self, Body};
 use crate::tokens::HOLE;
 
 pub(crate) struct Triggers<'a> {
@@ -17,7 +17,7 @@ impl<'a> Triggers<'a> {
     pub(crate) fn of(schema: &'a Schema, views: &Views) -> Self {
         let mut by_table = HashMap::<_, Vec<_>>::new();
         for trigger in &schema.triggers {
-            let body = routines::read_trigger(trigger, schema);
+            let body = routine_bodies::read_trigger(trigger, schema);
             let mut writes = Statement { changes: body.changes, ..Statement::default() };
             views.add_tables(&mut writes);
             by_table

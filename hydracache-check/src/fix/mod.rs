@@ -9,10 +9,9 @@
 //! | `kept.rs` | those of them that something unseen may need |
 //! | `plan.rs` | the tags that each function should have |
 //! | `insertions.rs` | the text to insert for an attribute or a tag |
-//! | `rows.rs` | the same for a read with a loop over its rows |
-//! | `files.rs` | changes the files, unless something else has |
+//! | `row_loops.rs` | the same for a read with a loop over its rows |
+//! | `rewrite.rs` | changes the files, unless something else has |
 
-mod files;
 mod insertions;
 mod kept;
 mod mode;
@@ -20,11 +19,12 @@ mod owned;
 mod places;
 mod plan;
 mod refusals;
-mod rows;
+mod rewrite;
+mod row_loops;
 
-pub(crate) use self::files::Snapshot;
 pub(crate) use self::insertions::options_of_new_attribute;
 pub(crate) use self::mode::Mode;
 pub(crate) use self::places::{Places, Unwritable};
 pub(crate) use self::plan::Plan;
 pub(crate) use self::refusals::{Refusal, Refusals};
+pub(crate) use self::rewrite::Snapshot;

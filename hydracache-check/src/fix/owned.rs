@@ -59,7 +59,7 @@ impl Owned {
         {
             return None;
         }
-        // `rows.rs` finds the text of an attribute with a loop.
+        // `row_loops.rs` finds the text of an attribute with a loop.
         if !loops.is_empty() {
             return Some(Self { tags, ..Self::default() });
         }

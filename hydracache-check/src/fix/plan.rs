@@ -2,12 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::files::{self, Edits, Moved, Snapshot};
 use super::kept::Kept;
 use super::mode::Mode;
 use super::owned::{self, Owned};
 use super::refusals::Refusals;
-use super::{insertions, rows};
+use super::rewrite::{self, Edits, Moved, Snapshot};
+use super::{insertions, row_loops};
 use crate::comparison::{self, Finding, Gap, Loss, Place};
 use crate::exceptions::Exceptions;
 use crate::program::{Program, TagsOf};
@@ -177,7 +177,7 @@ impl<'a> Plan<'a> {
             }
         }
         if !self.changed.is_empty() {
-            files::ensure_built_from_source(self.program)?;
+            rewrite::ensure_built_from_source(self.program)?;
             self.moved = snapshot.edit(self.program.source, &of_files)?;
         }
         Ok(())
@@ -198,11 +198,11 @@ impl<'a> Plan<'a> {
                 .extend(owned.text.iter().chain(owned.option.iter().filter(|_| tags.is_empty())).cloned());
         }
         let insertion = match cached {
-            Some(attribute) if rows::is_needed(attribute, &tags) => {
+            Some(attribute) if row_loops::is_needed(attribute, &tags) => {
                 return if replaced.is_some() {
-                    rows::replace(attribute, &tags)
+                    row_loops::replace(attribute, &tags)
                 } else {
-                    rows::add(attribute, &tags)
+                    row_loops::add(attribute, &tags)
                 };
             }
             Some(attribute) => insertions::for_read(attribute, &tags, &removals),

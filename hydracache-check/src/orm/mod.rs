@@ -2,22 +2,22 @@
 //!
 //! The `catalog` holds the program's tables and types. `flow` walks one function and gives each expression a
 //! `value`. It asks `diesel` and `sea` what a path or a call means, and they record that in `findings`.
-//! `bindings` then adds the ids.
+//! `proofs` then adds the ids.
 
-mod bindings;
 mod catalog;
 mod diesel;
 mod findings;
 mod flow;
-mod generic;
+mod generic_helpers;
+mod proofs;
 mod sea;
 mod spare_sql;
 mod trace;
 mod value;
 
-pub(crate) use self::bindings::drop_outdated;
-use self::catalog::{Catalog, attributes};
+use self::catalog::{Catalog, settings};
 use self::flow::{Flow, Orm};
+pub(crate) use self::proofs::drop_outdated;
 use self::spare_sql::has_spare_sql;
 use self::value::Value;
 use crate::model::completion::Execution;
@@ -53,7 +53,7 @@ pub(crate) fn read(source: &Source, schema: &mut Schema, effects: &mut [Effects]
     sea::declare_hooks(&mut catalog, schema);
     catalog.complete(schema);
     declare_entity_tables(&catalog, schema);
-    generic::declare_helpers(&mut catalog, &orms, schema, effects);
+    generic_helpers::declare_helpers(&mut catalog, &orms, schema, effects);
 
     let unexpanded = catalog.unexpanded_item_macros();
     let has_strings: Vec<_> =
@@ -78,14 +78,14 @@ pub(crate) fn read(source: &Source, schema: &mut Schema, effects: &mut [Effects]
             flow.findings.writes.retain(|write| write.table.is_some());
         }
         flow.findings.has_loose_columns |= result.has_columns();
-        bindings::add(&mut flow, id, effects);
+        proofs::add(&mut flow, id, effects);
         let own = &mut effects[id];
         own.signs.may_read_more |= flow.findings.may_call_routine;
         own.signs.has_loose_fragment = flow.findings.has_fragment && flow.findings.queries.is_empty();
         let followed = flow.callees.generic.clone();
         flow.callees.correct(own, source);
         own.statements.extend(flow.findings.into_statements(&catalog));
-        generic::add_doubts(&catalog, id, &followed, own);
+        generic_helpers::add_doubts(&catalog, id, &followed, own);
     }
 }
 
@@ -93,7 +93,7 @@ pub(crate) fn read(source: &Source, schema: &mut Schema, effects: &mut [Effects]
 fn declare_entity_tables(catalog: &Catalog<'_>, schema: &mut Schema) {
     for (module, item) in catalog.source.items() {
         let syn::Item::Struct(item) = item else { continue };
-        if !attributes::has(&item.attrs, "HydraCacheEntity") {
+        if !settings::has(&item.attrs, "HydraCacheEntity") {
             continue;
         }
         let path = catalog.source.path_in(module, &name_of(&item.ident));

@@ -1,4 +1,4 @@
-//! What `flow` tells `bindings` about each call.
+//! What `flow` tells `proofs` about each call.
 
 use std::ops::Range;
 use std::ptr;

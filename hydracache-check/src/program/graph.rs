@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::attributes::Attributes;
-use super::tags::SchemaTags;
+use super::schema_tags::SchemaTags;
 use crate::model::effects::{Doubt, Effects, Statement};
 use crate::source::{FunctionId, Source, reachable};
 

@@ -9,7 +9,7 @@ use proc_macro2::LineColumn;
 use syn::visit::{self, Visit};
 use syn::{Block, Expr, ExprCall, ExprMethodCall, Pat, ReturnType, Stmt};
 
-use super::bindings::is_future_of_sqlx;
+use super::arguments::is_future_of_sqlx;
 use super::borrows::variable_of;
 use super::scope::{Scope, has_type};
 use super::tasks::{Runner, is_closure_type, is_future_type, is_spawn, runner_named};

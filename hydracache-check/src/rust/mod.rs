@@ -4,42 +4,42 @@
 //! |---|---|
 //! | `index.rs` | looks up functions and types |
 //! | `scope.rs` | the variables of one function, and their declared types |
-//! | `expressions.rs` | the type of an expression |
-//! | `calls.rs` | which functions a call means |
+//! | `expression_types.rs` | the type of an expression |
+//! | `callees.rs` | which functions a call means |
 //! | `text.rs` | the value of a string expression |
 //! | `choices.rs`, `picks.rs` | the values of a string that contains an `if` or a `match` |
 //! | `lists.rs` | the values of a loop's variable |
 //! | `strings.rs` | collects a body's strings, and joins the pieces of a builder |
-//! | `bindings/` | which argument is bound to which parameter |
-//! | `manual.rs` | what a manual invalidation covers |
+//! | `arguments/` | which argument is bound to which parameter |
+//! | `manual_invalidations.rs` | what a manual invalidation covers |
 //! | `fields.rs` | what the program's types contain |
-//! | `connections.rs`, `borrows.rs`, `handles.rs`, `transactions.rs` | who has a transaction, and who commits it |
+//! | `connections.rs`, `borrows.rs`, `unknown_connections.rs`, `transactions.rs` | who has a transaction, and who commits it |
 //! | `layers/` | which handler may have a layer's transaction |
 //! | `tasks.rs`, `closures.rs` | which code runs apart from its function |
-//! | `completion.rs` | whether a function runs its statements |
+//! | `execution.rs` | whether a function runs its statements |
 //! | `body/` | walks a body, and asks the others |
 
-mod bindings;
+mod arguments;
 mod body;
 mod borrows;
-mod calls;
+mod callees;
 mod choices;
 mod closures;
-mod completion;
 mod connections;
-mod expressions;
+mod execution;
+mod expression_types;
 mod fields;
-mod handles;
 mod index;
 mod layers;
 mod lists;
-mod manual;
+mod manual_invalidations;
 mod picks;
 mod scope;
 mod strings;
 mod tasks;
 mod text;
 mod transactions;
+mod unknown_connections;
 
 use std::collections::BTreeSet;
 
@@ -52,7 +52,7 @@ use crate::source::{Function, FunctionKind, Source, last_word, strings_in};
 
 pub(crate) fn read(source: &Source, schema: &Schema) -> Vec<Effects> {
     let index = Index::of(source);
-    let known = completion::Known::of(source);
+    let known = execution::Known::of(source);
     let mut all = body::read_all(&index, schema, &known);
     // Their users have these statements. As its own write, a constant would need its own invalidation.
     for constant in index.inlined.take() {

@@ -4,7 +4,7 @@ use std::collections::{BTreeSet, HashMap};
 
 use syn::{Expr, ExprMethodCall};
 
-use super::bindings::Runs;
+use super::arguments::Runs;
 use super::scope::Scope;
 use super::text::{constructed_type, creates_table, is_sql_file, without_conversions};
 use crate::model::effects::{Doubt, Effects, Names, Statement};

@@ -7,10 +7,10 @@ use syn::{Expr, ExprClosure, Token};
 
 use super::borrows::{variable_of, variables_in};
 use super::connections::{Connections, is_of_db_cache};
-use super::handles::{Handles, Holds, positions_of, runs_query};
 use super::index::Index;
 use super::layers::{Layers, Sharing};
 use super::scope::{Scope, Types};
+use super::unknown_connections::{Handles, Holds, positions_of, runs_query};
 use crate::model::completion::{Connection, DbCacheTransaction, Transaction};
 use crate::model::effects::Names;
 use crate::source::{

@@ -5,7 +5,7 @@ use std::mem;
 use syn::visit_mut::{self, VisitMut};
 use syn::{Attribute, Block, Expr, Ident, ImplItem, Item, Signature, Stmt, TraitItem, Type, Visibility};
 
-use super::files::Place;
+use super::module_tree::Place;
 use super::syntax::visible_in;
 use super::{
     Function, FunctionKind, ItemPath, Module, ModuleId, Source, cfg, last_word, line_of, macro_contents,

@@ -1,25 +1,25 @@
 //! Turns a string into uses and changes, if it is SQL.
 //!
-//! `reads.rs` and `writes.rs` take a statement that `sqlparser` has parsed. `fragment.rs` takes all others.
-//! `bindings/` adds which argument each column must equal.
-//! `patterns.rs` first fills in computed table names, and `routines.rs` reads the code in the database.
-//! `blocks.rs` does that for a `DO` block.
+//! `uses.rs` and `changes.rs` take a statement that `sqlparser` has parsed. `fragment.rs` takes all others.
+//! `bound_columns/` adds which argument each column must equal.
+//! `computed_names.rs` first fills in computed table names, and `routine_bodies.rs` reads the code in the database.
+//! `do_blocks.rs` does that for a `DO` block.
 
-mod bindings;
-mod blocks;
+mod bound_columns;
+mod changes;
+mod computed_names;
 mod conditions;
+mod do_blocks;
 mod fragment;
-mod patterns;
-mod reads;
-pub(crate) mod routines;
-mod writes;
+pub(crate) mod routine_bodies;
+mod uses;
 
 use sqlparser::ast::{self, Ident, ObjectName};
 use sqlparser::dialect::{Dialect, MySqlDialect, PostgreSqlDialect, SQLiteDialect};
 use sqlparser::parser::Parser;
 
-use self::bindings::Links;
-pub(crate) use self::bindings::{Bound, Fetched, Returned};
+use self::bound_columns::Links;
+pub(crate) use self::bound_columns::{Bound, Fetched, Returned};
 use crate::model::effects::{Change, Doubt, Effects, Kind, Names, Signs, Statement, all_columns};
 use crate::schema::Schema;
 use crate::tokens::{self, HOLE, STRING, after};
@@ -69,7 +69,7 @@ pub(crate) struct Output {
 
 /// Adds what the string does to the effects of its function.
 pub(crate) fn read(text: &Text, schema: &Schema, effects: &mut Effects) {
-    for value in patterns::with_tables(&text.value, schema) {
+    for value in computed_names::with_tables(&text.value, schema) {
         read_variant(&Text { value, ..text.clone() }, schema, effects);
     }
 }
@@ -84,7 +84,9 @@ fn read_variant(text: &Text, schema: &Schema, effects: &mut Effects) {
         let is_fragment = text.appended.is_some() || words.contains(&HOLE);
         let mut statement = match words[..] {
             ["create" | "alter" | "drop" | "grant" | "revoke" | "explain", ..] | [_] => continue,
-            ["do", STRING, ..] | ["do", "language", _, STRING, ..] => blocks::read(&tokens, &whole, schema),
+            ["do", STRING, ..] | ["do", "language", _, STRING, ..] => {
+                do_blocks::read(&tokens, &whole, schema)
+            }
             _ if is_fragment => {
                 let certain = (0..words.len()).take_while(|&at| tokens.span(at).start < text.value.len());
                 fragment::read(&words, certain.count(), schema)
@@ -104,11 +106,11 @@ fn read_variant(text: &Text, schema: &Schema, effects: &mut Effects) {
         if text.appended.is_none() {
             effects.possible.extend(possible_upsert(&words, &statement, text.line));
         }
-        routines::add_calls(&words, schema, &mut statement);
+        routine_bodies::add_calls(&words, schema, &mut statement);
         // Each builder ends with a hole, for what another function may append.
         let holes = words.iter().filter(|word| **word == HOLE).count();
         let has_hole = holes > usize::from(text.appended.is_some()) && !statement.uses.is_empty();
-        effects.signs.may_read_more |= has_hole || routines::has_call(&words, schema);
+        effects.signs.may_read_more |= has_hole || routine_bodies::has_call(&words, schema);
         if !statement.is_empty() {
             effects.statements.push(Statement {
                 line: text.line,
@@ -152,7 +154,7 @@ pub(crate) fn read_view(text: &str, schema: &Schema) -> Reading {
     let tokens = tokens::statements(text).pop().unwrap_or_default();
     let words = tokens.words();
     let view = read_whole(text, after(&words, &["as"]).unwrap_or(&words), &Bound::default(), schema);
-    let calls_routine = routines::has_call(&words, schema);
+    let calls_routine = routine_bodies::has_call(&words, schema);
     Reading { clock: signs::clock_in_sql(&words, text), calls_routine, ..view }
 }
 
@@ -167,8 +169,8 @@ fn begins_statement(words: &[&str]) -> bool {
 fn read_whole(text: &str, words: &[&str], bound: &Bound, schema: &Schema) -> Reading {
     let reason = match parse(text, words) {
         Ok(parsed) => {
-            let mut reading = reads::read(&parsed, schema);
-            bindings::add(&parsed, words, bound, schema, &mut reading);
+            let mut reading = uses::read(&parsed, schema);
+            bound_columns::add(&parsed, words, bound, schema, &mut reading);
             let is_query = matches!(parsed, ast::Statement::Query(_) | ast::Statement::CreateView(_));
             if is_query || !reading.statement.changes.is_empty() {
                 return reading;

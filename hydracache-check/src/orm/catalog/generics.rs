@@ -2,7 +2,7 @@
 
 use syn::{Member, ReturnType, Type};
 
-use super::types::type_arguments;
+use super::type_values::type_arguments;
 use super::{Catalog, Scope};
 use crate::orm::value::Value;
 use crate::source::{Function, last_word, name_of};
@@ -35,7 +35,7 @@ impl Catalog<'_> {
         let [content] = &arguments[..] else { return None };
         let (_, item) = self.struct_at(path)?;
         let is_written = self.functions_named("deref").is_some_and(|all| !all.of(wrapper).is_empty());
-        let has_deref = is_written || super::attributes::has(&item.attrs, "Deref");
+        let has_deref = is_written || super::settings::has(&item.attrs, "Deref");
         // With other fields, `deref` may return one of those.
         (has_deref && item.fields.len() == 1).then_some(content)
     }

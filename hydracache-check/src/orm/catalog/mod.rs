@@ -1,17 +1,17 @@
 //! The tables, types and functions that the program declares.
 
-pub(super) mod attributes;
 mod functions;
 mod generics;
-mod macros;
-mod types;
+pub(super) mod settings;
+mod statement_macros;
+mod type_values;
 
 use std::collections::BTreeMap;
 
 use foldhash::HashMap;
 
 pub(crate) use self::functions::Callee;
-pub(crate) use self::types::{Scope, is_connection_type, type_arguments};
+pub(crate) use self::type_values::{Scope, is_connection_type, type_arguments};
 use super::value::{Relation, TableId, Value, Verb};
 use crate::model::effects::Names;
 use crate::schema::{Reference, Schema};
@@ -86,7 +86,7 @@ impl<'a> Catalog<'a> {
             generic_writes: BTreeMap::new(),
             table_index: HashMap::default(),
             conversions: HashMap::default(),
-            statement_macros: macros::statement_macros(source),
+            statement_macros: statement_macros::statement_macros(source),
             types: source.types().filter(|(_, (_, item))| !matches!(item, syn::Item::Type(_))).collect(),
             functions: HashMap::default(),
         }
@@ -140,7 +140,7 @@ impl<'a> Catalog<'a> {
         derives: &[&str],
     ) -> Option<(ModuleId, &'a syn::ItemStruct)> {
         let Value::Own(path, _) = row else { return None };
-        self.struct_at(path).filter(|(_, item)| derives.iter().any(|name| attributes::has(&item.attrs, name)))
+        self.struct_at(path).filter(|(_, item)| derives.iter().any(|name| settings::has(&item.attrs, name)))
     }
 
     /// What a query of `table` returns by default.

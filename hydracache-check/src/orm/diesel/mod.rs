@@ -1,12 +1,12 @@
 //! Diesel and diesel-async, which share their query builder.
 
+mod derives;
 mod reads;
-mod structs;
-mod tables;
+mod table_macros;
 mod writes;
 
-pub(super) use self::structs::{column_of, foreign_key, key_of_struct, row_table, rust_name};
-pub(super) use self::tables::declare_tables;
+pub(super) use self::derives::{column_of, foreign_key, key_of_struct, row_table, rust_name};
+pub(super) use self::table_macros::declare_tables;
 use super::catalog::{Catalog, Library};
 use super::findings::Part;
 use super::flow::{Call, Flow, Method, Orm};
@@ -84,7 +84,7 @@ impl Orm for Diesel {
         if last_word(&call.path) != "alias" {
             return None;
         }
-        let aliases = tables::aliases(flow.catalog, flow.scope.module, call);
+        let aliases = table_macros::aliases(flow.catalog, flow.scope.module, call);
         let mut values: Vec<_> = aliases.into_iter().map(|(_, table)| read_all(flow, table)).collect();
         if values.len() > 1 { Some(Value::Tuple(values)) } else { values.pop() }
     }

@@ -1,6 +1,6 @@
 //! Diesel's `SELECT`.
 
-use super::{read_all, row_table, structs};
+use super::{derives, read_all, row_table};
 use crate::model::effects::ALL;
 use crate::orm::findings::{Join, Part};
 use crate::orm::flow::{Call, Flow, Method};
@@ -53,7 +53,7 @@ pub(super) fn call(flow: &mut Flow<'_>, call: &Call<'_>) -> Option<Value> {
         (Some(row), "as_select" | "construct_selection", []) => selection(flow, row),
         (Some(Value::Own(row, _)), "as_returning", []) => Value::Selection(row.clone()),
         (Some(row), "query", []) => {
-            let base = structs::base_query(flow, row)?;
+            let base = derives::base_query(flow, row)?;
             let selection = selection(flow, row);
             let id = flow.continued(&base)?;
             select(flow, id, &selection)
@@ -122,7 +122,7 @@ fn clause(flow: &mut Flow<'_>, id: QueryId, method: &Method<'_>) -> Option<Value
 }
 
 fn selection(flow: &mut Flow<'_>, row: &Value) -> Value {
-    structs::select(flow, row).unwrap_or_else(|| {
+    derives::select(flow, row).unwrap_or_else(|| {
         flow.findings.unknown_read("a `Selectable` that is not derived in the source");
         Value::Unknown
     })
@@ -146,7 +146,7 @@ fn row_of(selection: &Value) -> Value {
 fn children(flow: &mut Flow<'_>, row: &Value, parent: &Value) -> Option<Value> {
     let table = row_table(flow.catalog, row)?;
     let mut part = Part::whole(table);
-    match structs::foreign_key(flow.catalog, row, parent) {
+    match derives::foreign_key(flow.catalog, row, parent) {
         Some(column) => _ = part.selectors.insert(column),
         None => flow.findings.filter_by(&Column { table, name: ALL.to_owned() }),
     }

@@ -1,6 +1,6 @@
 //! Diesel's `INSERT`, `UPDATE` and `DELETE`.
 
-use super::{row_table, structs};
+use super::{derives, row_table};
 use crate::orm::findings::Verb;
 use crate::orm::flow::{Call, Flow, Method};
 use crate::orm::value::{TableId, Value, WriteId};
@@ -82,6 +82,6 @@ fn changed_columns(flow: &mut Flow<'_>, changes: &Value) -> Option<Vec<String>> 
         Value::Tuple(parts) => {
             Some(parts.iter().map(|part| changed_columns(flow, part)).collect::<Option<Vec<_>>>()?.concat())
         }
-        row => structs::changed_columns(flow, row),
+        row => derives::changed_columns(flow, row),
     }
 }

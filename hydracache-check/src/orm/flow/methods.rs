@@ -2,7 +2,7 @@
 
 use syn::{Expr, GenericArgument};
 
-use super::{Clause, Connection, Flow, Method, Usage, adapters};
+use super::{Clause, Connection, Flow, Method, Usage, containers};
 use crate::orm::findings::Part;
 use crate::orm::value::{QueryId, Value};
 use crate::source::name_of;
@@ -47,7 +47,7 @@ impl Flow<'_> {
         let mut arguments = Vec::new();
         for argument in &call.args {
             arguments.push(match argument {
-                Expr::Closure(closure) if adapters::passes_content(name) => {
+                Expr::Closure(closure) if containers::passes_content(name) => {
                     self.closure(closure, receiver.clone())
                 }
                 other => self.value(other),

@@ -1,24 +1,24 @@
 //! Follows rows and queries through one function.
 
-mod adapters;
+mod call_graph;
 mod call_site;
-mod callees;
-mod calls;
-mod conditions;
-mod conversions;
+mod containers;
 mod expressions;
-mod helpers;
+mod generic_calls;
+mod implicit_calls;
 mod library;
-mod macros;
+mod macro_calls;
 mod methods;
+mod operators;
+mod path_calls;
+mod patterns;
 mod raw_sql;
-mod variables;
 
 use syn::visit::Visit;
 use syn::{FnArg, Stmt};
 
+use self::call_graph::Callees;
 pub(crate) use self::call_site::{Call, Connection, Method, Usage};
-use self::callees::Callees;
 pub(crate) use self::library::Orm;
 use super::catalog::{Catalog, Scope};
 use super::findings::Findings;

@@ -4,7 +4,7 @@ use syn::{Expr, Member};
 
 use super::{hooks, spelling, sql_name};
 use crate::model::effects::ALL;
-use crate::orm::catalog::{Catalog, Scope, attributes};
+use crate::orm::catalog::{Catalog, Scope, settings};
 use crate::orm::flow::{Call, Flow, Method};
 use crate::orm::value::{ActiveModel, Origin, TableId, Value};
 use crate::source::name_of;
@@ -114,8 +114,7 @@ fn active_method(flow: &mut Flow<'_>, model: ActiveModel, method: &Method<'_>) -
 /// The active model of a struct with `DeriveIntoActiveModel`.
 fn derived_from(catalog: &Catalog<'_>, form: &Value) -> Option<Value> {
     let (module, item) = catalog.struct_with(form, &["DeriveIntoActiveModel"])?;
-    let path =
-        attributes::path(&item.attrs, "active_model").unwrap_or_else(|| vec!["ActiveModel".to_owned()]);
+    let path = settings::path(&item.attrs, "active_model").unwrap_or_else(|| vec!["ActiveModel".to_owned()]);
     Some(catalog.value_of_name(Scope::of_module(module), &path))
 }
 

@@ -6,7 +6,7 @@ use heck::ToSnakeCase;
 use syn::{Expr, Item, Lit, Stmt};
 
 use super::spelling;
-use crate::orm::catalog::{Catalog, Library, Table, attributes};
+use crate::orm::catalog::{Catalog, Library, Table, settings};
 use crate::source::{ModuleId, Source, name_of};
 
 pub(crate) fn declare_entities(catalog: &mut Catalog<'_>) {
@@ -36,9 +36,8 @@ fn table_names(source: &Source) -> BTreeMap<ModuleId, String> {
     for (module, item) in source.items() {
         if let Item::Struct(item) = item
             && (item.ident == "Model" || item.ident == "Entity")
-            && (attributes::has(&item.attrs, "DeriveEntityModel")
-                || attributes::has(&item.attrs, "DeriveEntity"))
-            && let Some(name) = attributes::text(&item.attrs, "table_name")
+            && (settings::has(&item.attrs, "DeriveEntityModel") || settings::has(&item.attrs, "DeriveEntity"))
+            && let Some(name) = settings::text(&item.attrs, "table_name")
         {
             names.insert(module, name);
         }
@@ -58,7 +57,7 @@ fn add_columns(table: &mut Table, items: &[Item]) {
         if let Item::Struct(model) = item
             && model.ident == "Model"
         {
-            let case = attributes::text(&model.attrs, "rename_all");
+            let case = settings::text(&model.attrs, "rename_all");
             for field in &model.fields {
                 add_field(table, field, case.as_deref());
             }
@@ -67,8 +66,7 @@ fn add_columns(table: &mut Table, items: &[Item]) {
     // Only the expanded format has these enums.
     for variant in variants(items, "Column") {
         let name = name_of(&variant.ident);
-        let sql_name =
-            attributes::text(&variant.attrs, "column_name").unwrap_or_else(|| name.to_snake_case());
+        let sql_name = settings::text(&variant.attrs, "column_name").unwrap_or_else(|| name.to_snake_case());
         table.columns.insert(spelling(&name), sql_name.to_lowercase());
     }
     for variant in variants(items, "PrimaryKey") {
@@ -82,12 +80,12 @@ fn add_field(table: &mut Table, field: &syn::Field, case: Option<&str>) {
         table.nested_fields.insert(name);
         return;
     }
-    if attributes::has(&field.attrs, "ignore") {
+    if settings::has(&field.attrs, "ignore") {
         return;
     }
-    let variant = attributes::text(&field.attrs, "enum_name").unwrap_or_else(|| name.clone());
+    let variant = settings::text(&field.attrs, "enum_name").unwrap_or_else(|| name.clone());
     // SQL names are compared in lower case, so only the separator of a case matters.
-    let sql_name = match (attributes::text(&field.attrs, "column_name"), case) {
+    let sql_name = match (settings::text(&field.attrs, "column_name"), case) {
         (Some(given), _) => given.to_lowercase(),
         (None, None) => variant.to_snake_case(),
         (None, Some(case)) if case.to_lowercase().contains("snake") => name.to_snake_case(),
@@ -95,10 +93,10 @@ fn add_field(table: &mut Table, field: &syn::Field, case: Option<&str>) {
         (None, Some("title_case")) => name.to_snake_case().replace('_', " "),
         (None, Some(_)) => spelling(&name),
     };
-    if attributes::has(&field.attrs, "primary_key") {
+    if settings::has(&field.attrs, "primary_key") {
         table.key.push(sql_name.clone());
     }
-    if attributes::has(&field.attrs, "save_as") || attributes::has(&field.attrs, "select_as") {
+    if settings::has(&field.attrs, "save_as") || settings::has(&field.attrs, "select_as") {
         table.cast_columns.insert(sql_name.clone());
     }
     table.columns.insert(spelling(&variant), sql_name.clone());
@@ -126,11 +124,11 @@ fn variants<'a>(items: &'a [Item], name: &str) -> impl Iterator<Item = &'a syn::
 /// Reads sea-query's `enum Users { Table, Id, .. }`.
 fn identifiers(item: &syn::ItemEnum) -> Option<Table> {
     let marker = item.variants.iter().find(|variant| variant.ident == "Table")?;
-    if !["Iden", "IdenStatic", "DeriveIden"].iter().any(|derive| attributes::has(&item.attrs, derive)) {
+    if !["Iden", "IdenStatic", "DeriveIden"].iter().any(|derive| settings::has(&item.attrs, derive)) {
         return None;
     }
     // SeaORM's derive accepts an `iden` on the enum, but does not use it.
-    let ignores_own_name = attributes::has(&item.attrs, "DeriveIden");
+    let ignores_own_name = settings::has(&item.attrs, "DeriveIden");
     let name = renamed(&marker.attrs)
         .or_else(|| renamed(&item.attrs).filter(|_| !ignores_own_name))
         .unwrap_or_else(|| name_of(&item.ident).to_snake_case());
@@ -145,6 +143,6 @@ fn identifiers(item: &syn::ItemEnum) -> Option<Table> {
 }
 
 fn renamed(settings: &[syn::Attribute]) -> Option<String> {
-    let name = attributes::text(settings, "iden").or_else(|| attributes::text(settings, "rename"))?;
+    let name = settings::text(settings, "iden").or_else(|| settings::text(settings, "rename"))?;
     Some(name.to_lowercase())
 }

@@ -3,7 +3,7 @@
 use super::sql_name;
 use super::writes::may_run;
 use crate::model::effects::ALL;
-use crate::orm::catalog::{Scope, attributes};
+use crate::orm::catalog::{Scope, settings};
 use crate::orm::findings::Part;
 use crate::orm::flow::{Call, Flow, Method};
 use crate::orm::value::{Column, QueryId, TableId, Value};
@@ -142,18 +142,18 @@ fn select_partial(flow: &mut Flow<'_>, row: &Value) -> Option<()> {
     let catalog = flow.catalog;
     let (module, item) = catalog.struct_at(path)?;
     flow.in_scope(Scope::of_struct(module, item), |flow| {
-        let table = attributes::path(&item.attrs, "entity")
+        let table = settings::path(&item.attrs, "entity")
             .and_then(|path| catalog.value_of_name(flow.scope, &path).entity());
         let mut is_known = true;
-        for field in item.fields.iter().filter(|field| !attributes::has(&field.attrs, "skip")) {
-            if let Some(expression) = attributes::code(&field.attrs, "from_expr") {
+        for field in item.fields.iter().filter(|field| !settings::has(&field.attrs, "skip")) {
+            if let Some(expression) = settings::code(&field.attrs, "from_expr") {
                 is_known &= flow.value(&expression).has_known_columns();
-            } else if attributes::has(&field.attrs, "nested") {
+            } else if settings::has(&field.attrs, "nested") {
                 is_known &= select_partial(flow, &catalog.value_of_type(flow.scope, &field.ty)).is_some();
             } else {
                 let table = table?;
-                let name = attributes::text(&field.attrs, "from_col")
-                    .or_else(|| field.ident.as_ref().map(name_of))?;
+                let name =
+                    settings::text(&field.attrs, "from_col").or_else(|| field.ident.as_ref().map(name_of))?;
                 flow.findings.mention(&Column { table, name: sql_name(catalog, table, &name).to_owned() });
             }
         }

@@ -5,7 +5,7 @@ use syn::{Attribute, Expr, Item, Pat, Stmt};
 use super::entities::holds_rows;
 use super::routes::action;
 use super::{SeaOrm, spelling, sql_name};
-use crate::orm::catalog::{Catalog, Library, Scope, attributes};
+use crate::orm::catalog::{Catalog, Library, Scope, settings};
 use crate::orm::flow::Flow;
 use crate::orm::value::{JoinCondition, Relation, TableId, Value};
 use crate::schema::Schema;
@@ -51,16 +51,16 @@ pub(crate) fn declare_relations(catalog: &mut Catalog<'_>, schema: &Schema) {
 
 fn declare_variant(catalog: &mut Catalog<'_>, scope: Scope<'_>, table: TableId, variant: &syn::Variant) {
     let target =
-        ["belongs_to", "has_many", "has_one"].iter().find_map(|key| attributes::path(&variant.attrs, key));
+        ["belongs_to", "has_many", "has_one"].iter().find_map(|key| settings::path(&variant.attrs, key));
     if let Some(to) = target.and_then(|path| catalog.value_of_name(scope, &path).entity()) {
         let relation = from_attributes(catalog, scope, table, to, &variant.attrs);
-        add(catalog, &name_of(&variant.ident), relation, attributes::has(&variant.attrs, "belongs_to"));
+        add(catalog, &name_of(&variant.ident), relation, settings::has(&variant.attrs, "belongs_to"));
     }
 }
 
 fn declare_field(catalog: &mut Catalog<'_>, scope: Scope<'_>, table: TableId, field: &syn::Field) {
     let Some(to) = catalog.value_of_type(scope, &field.ty).entity() else { return };
-    if let Some(via) = attributes::path(&field.attrs, "via") {
+    if let Some(via) = settings::path(&field.attrs, "via") {
         // The derive looks for the junction in a sibling module.
         let path = ["super", &via[0], "Entity"].map(str::to_owned);
         if let Some(junction) = catalog.value_of_name(scope, &path).entity() {
@@ -72,13 +72,12 @@ fn declare_field(catalog: &mut Catalog<'_>, scope: Scope<'_>, table: TableId, fi
     }
     let relation = from_attributes(catalog, scope, table, to, &field.attrs);
     let name =
-        attributes::text(&field.attrs, "relation_enum").or_else(|| catalog.tables[to].path.last().cloned());
-    if let Some(reverse) = attributes::text(&field.attrs, "relation_reverse") {
+        settings::text(&field.attrs, "relation_enum").or_else(|| catalog.tables[to].path.last().cloned());
+    if let Some(reverse) = settings::text(&field.attrs, "relation_reverse") {
         catalog.tables[table].relations.entry(spelling(&reverse)).or_insert(relation.reversed());
     }
     catalog.tables[table].related.entry(to).or_insert(vec![Relation::between(table, to)]);
-    let is_foreign_key =
-        !attributes::has(&field.attrs, "has_many") && !attributes::has(&field.attrs, "has_one");
+    let is_foreign_key = !settings::has(&field.attrs, "has_many") && !settings::has(&field.attrs, "has_one");
     add(catalog, &name.unwrap_or_default(), relation, is_foreign_key);
 }
 
@@ -89,7 +88,7 @@ fn from_attributes(
     to: TableId,
     settings: &[Attribute],
 ) -> Relation {
-    let condition = attributes::code(settings, "on_condition")
+    let condition = settings::code(settings, "on_condition")
         .map(|code| JoinCondition { module: scope.module, code: vec![Stmt::Expr(code, None)] });
     Relation {
         from,
@@ -97,14 +96,14 @@ fn from_attributes(
         from_columns: columns(catalog, from, settings, "from"),
         to_columns: columns(catalog, to, settings, "to"),
         conditions: Vec::from_iter(condition),
-        on_delete: action(&attributes::text(settings, "on_delete").unwrap_or_default()),
-        on_update: action(&attributes::text(settings, "on_update").unwrap_or_default()),
+        on_delete: action(&settings::text(settings, "on_delete").unwrap_or_default()),
+        on_update: action(&settings::text(settings, "on_update").unwrap_or_default()),
     }
 }
 
 /// Reads `"Column::A"`, `"a"` or a tuple of those.
 fn columns(catalog: &Catalog<'_>, table: TableId, settings: &[Attribute], key: &str) -> Vec<String> {
-    let list = attributes::text(settings, key).unwrap_or_default();
+    let list = settings::text(settings, key).unwrap_or_default();
     let names = list.split(['(', ',', ')']).filter_map(|path| path.rsplit(':').next()).map(str::trim);
     names.filter(|name| !name.is_empty()).map(|name| sql_name(catalog, table, name).to_owned()).collect()
 }

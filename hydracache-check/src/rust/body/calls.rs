@@ -11,7 +11,7 @@ use super::steps::ForeignCall;
 use super::{Body, MESSAGES};
 use crate::model::completion::Step;
 use crate::model::effects::Invalidation;
-use crate::rust::calls::{Callees, Usage};
+use crate::rust::callees::{Callees, Usage};
 use crate::rust::tasks::{Tracking, is_spawn};
 use crate::source::{
     FunctionId, FunctionKind, is_written_out, last_word, line_of, name_of, ungrouped, words,

@@ -5,7 +5,7 @@ use syn::{Block, Expr, Stmt};
 
 use super::Body;
 use crate::model::completion::Task;
-use crate::rust::bindings::{sqlx_name, start_of};
+use crate::rust::arguments::{sqlx_name, start_of};
 use crate::source::{last_word, words};
 
 impl Body<'_> {

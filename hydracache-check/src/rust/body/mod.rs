@@ -1,17 +1,17 @@
 //! Walks one function's body, and collects its effects.
 
 mod calls;
+mod detached;
 mod handed_on;
 mod steps;
-mod tasks;
 
 use syn::visit::{self, Visit};
 use syn::{BinOp, Expr, Pat, Stmt};
 
-use super::bindings::{Runs, hides_result, outcome_of, returns_early};
-use super::calls::Usage;
+use super::arguments::{Runs, hides_result, outcome_of, returns_early};
+use super::callees::Usage;
 use super::closures::Closures;
-use super::completion::{self, Known};
+use super::execution::{self, Known};
 use super::index::Index;
 use super::scope::{List, Scope, Types};
 use super::strings::{Strings, is_builder};
@@ -84,7 +84,7 @@ impl<'a> Body<'a> {
             outcome,
             hides_result: hides_result(&scope),
             returns_early: index.has_orm && returns_early(&function.body.stmts),
-            completion: completion::read(&scope, known),
+            completion: execution::read(&scope, known),
             shares_entries_of: shared.and_then(|path| scope.functions_at(&words(&path), None).pop()),
             ..Effects::default()
         };

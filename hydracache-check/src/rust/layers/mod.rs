@@ -2,13 +2,13 @@
 //!
 //! The handler either gets it as an argument of an unknown type, or looks it up in the request.
 
-mod lookups;
+mod request_data;
 
 use syn::spanned::Spanned;
 use syn::{Expr, ExprMethodCall, FnArg, GenericArgument, Type};
 
-use self::lookups::{TaskLocal, ends_with_lookup, is_lookup, task_locals};
-use super::bindings::{sqlx_name, start_of};
+use self::request_data::{TaskLocal, ends_with_lookup, is_lookup, task_locals};
+use super::arguments::{sqlx_name, start_of};
 use super::connections::Connections;
 use super::fields::Fields;
 use super::scope::{Scope, Types, Variable, has_type};

@@ -5,7 +5,7 @@ use std::collections::HashMap;
 use syn::visit::{self, Visit};
 
 use super::rules::{self, Rule};
-use crate::source::files::Parsed;
+use crate::source::module_tree::Parsed;
 use crate::source::{FileId, line_of, name_of, words};
 
 #[derive(Default)]

@@ -18,7 +18,7 @@ use syn::{Block, Expr, ImplItem, Item, Stmt, TraitItem};
 
 use self::definitions::Definitions;
 use self::transcription::Transcriber;
-use super::files::Parsed;
+use super::module_tree::Parsed;
 use super::{FileId, cfg};
 
 const MAX_DEPTH: usize = 32;

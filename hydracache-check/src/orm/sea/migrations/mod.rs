@@ -3,8 +3,8 @@
 //! An entity need not repeat the action of its key, so a cascade may stand only there. `walk.rs` follows each
 //! `up` into its helpers, and `builders.rs` turns what it builds into SQL. The rules for SQL then apply that.
 
+mod builder_calls;
 mod builders;
-mod calls;
 mod column_options;
 mod terms;
 mod walk;
