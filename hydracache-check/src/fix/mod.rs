@@ -24,7 +24,7 @@ mod row_loops;
 
 pub(crate) use self::insertions::options_of_new_attribute;
 pub(crate) use self::mode::Mode;
-pub(crate) use self::places::{Places, Unwritable};
+pub(crate) use self::places::Unwritable;
 pub(crate) use self::plan::Plan;
-pub(crate) use self::refusals::{Refusal, Refusals};
+pub(crate) use self::refusals::Refusal;
 pub(crate) use self::rewrite::Snapshot;

@@ -32,8 +32,6 @@ pub(crate) struct Refusals<'a> {
     pub(crate) places: Places<'a>,
     /// The reads that depend on the clock, if neither their `ttl` nor an exception deals with that.
     pub(crate) clocks: BTreeMap<FunctionId, &'a str>,
-    /// The reads that write or advance a sequence, if no exception allows that.
-    pub(crate) writers: BTreeSet<FunctionId>,
     /// The functions that have owned tags, which shows that the fix mode can change them.
     pub(super) writable: BTreeSet<FunctionId>,
     /// Each statement that a function's attribute covers for some read: the function, the write and the line.
@@ -55,7 +53,6 @@ impl<'a> Refusals<'a> {
             program,
             places: Places::of(program),
             clocks,
-            writers: program.reads.keys().copied().filter(|&id| is_writer(program, exceptions, id)).collect(),
             writable: BTreeSet::new(),
             answered: BTreeSet::new(),
         }
@@ -118,17 +115,6 @@ impl<'a> Refusals<'a> {
             self.program.wait_after_commit(write).map(|_| Refusal::WaitsAfterCommit)
         }
     }
-}
-
-fn is_writer(program: &Program, exceptions: &Exceptions, read: FunctionId) -> bool {
-    program.reads[&read].body.iter().any(|&write| {
-        let own = &program.effects[write];
-        let mut changes = own.statements.iter().flat_map(|statement| &statement.changes);
-        let answers = [read, write].map(|write| [Allowed::Pair { write, read }, Allowed::Write(write)]);
-        (own.signs.advances_sequence || changes.any(|change| !exceptions.allows_change(change)))
-            && !answers.as_flattened().iter().any(|answer| exceptions.allows(answer))
-            && !exceptions.allows(&Allowed::Read(read))
-    })
 }
 
 /// The clock that the read's entry does not end with.

@@ -1,9 +1,9 @@
 //! Turns a string into uses and changes, if it is SQL.
 //!
 //! `uses.rs` and `changes.rs` take a statement that `sqlparser` has parsed. `fragment.rs` takes all others.
-//! `bound_columns/` adds which argument each column must equal.
-//! `computed_names.rs` first fills in computed table names, and `routine_bodies.rs` reads the code in the database.
-//! `do_blocks.rs` does that for a `DO` block.
+//! `bound_columns/` adds which argument each column must equal. `computed_names.rs` first fills in computed
+//! table names, and `routine_bodies.rs` reads the code in the database. `do_blocks.rs` does that for a `DO`
+//! block.
 
 mod bound_columns;
 mod changes;

@@ -23,8 +23,9 @@ fn a_computed_tag_fails_on_a_read_and_is_trusted_on_a_write() {
     assert_contains(&failures(program("computed")), "computed.rs:10: `amount` has a computed tag");
     assert_eq!(
         program("computed").allow_read("amount", "audited").allow_read("rates", "audited").report().unwrap(),
-        "compared the tables of 1 read and 1 write; the audit compares ids\n  no query found: rates\n  trusted: import (computed tag)\n  \
-         not understood: rates (a table's name is computed)"
+        "compared the tables of 1 read and 1 write; the audit compares ids\n  no query found: rates [read_without_query]\n  \
+         trusted: import (computed tag) [trusted_invalidation]\n  \
+         not understood: rates (a table's name is computed) [not_understood]"
     );
 }
 

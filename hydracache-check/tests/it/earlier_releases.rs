@@ -18,9 +18,9 @@ fn each_right_program_still_passes() {
 #[test]
 fn what_it_cannot_prove_of_them_is_listed() {
     assert_eq!(
-        listed(program("released/by_hand"), "may be stale"),
+        listed(program("released/by_hand"), "possibly_stale"),
         "caption (after edit_leaflet), memos (after add_memo; the fix mode covers it), \
          rowers (after rename_rower; the fix mode covers it)"
     );
-    assert_eq!(listed(program("released/by_hand"), "writes only on a miss"), "genres");
+    assert_eq!(listed(program("released/by_hand"), "write_in_read"), "genres");
 }

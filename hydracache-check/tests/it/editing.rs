@@ -281,7 +281,7 @@ fn a_read_with_a_variant_for_another_cfg_gets_no_tags() {
 
 #[test]
 fn the_crate_of_a_write_must_depend_on_hydracache() {
-    let refused = "the fix mode cannot change `f`: its crate does not always depend on `hydracache`";
+    let refused = "the fix mode cannot change `f`: its crate does not always depend on `hydracache` [unwritable_function]";
     let cases = [
         ("", refused),
         ("[dev-dependencies]\nhydracache = \"0.1\"", refused),

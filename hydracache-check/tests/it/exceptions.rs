@@ -48,10 +48,13 @@ fn each_wrong_exception_has_its_own_error() {
         (check().allow_pair("page", "a::save", "why"), "there is no cached function `a::save`"),
         (check().allow_table("user", "why"), "there is no table `user`"),
         (check().allow_column("users.age", "why"), "there is no column `users.age`"),
-        (check().allow_column("visits", "why"), "has no table\n  fix: write `table.column`"),
+        (
+            check().allow_column("visits", "why"),
+            "has no table [invalid_exception]\n  fix: write `table.column`",
+        ),
         (
             check().allow_write("save", "why"),
-            "has an ambiguous name: `save`\n  fix: write `a::save` or `b::save`",
+            "has an ambiguous name: `save` [invalid_exception]\n  fix: write `a::save` or `b::save`",
         ),
         (check().allow_write("a::save", " "), "has no reason"),
         (check().allow_clock("a::save", "why"), "there is no cached function `a::save`"),
@@ -77,6 +80,6 @@ fn an_exception_that_is_not_needed_is_only_listed() {
         (check().skip_path(project.path().join("docs"), "why"), "skip_path"),
     ] {
         assert_eq!(failures(needless.clone()), "");
-        assert_contains(&listed(needless, "not needed"), name);
+        assert_contains(&listed(needless, "unneeded_exception"), name);
     }
 }

@@ -31,7 +31,7 @@ fn the_fix_mode_only_counts_the_coarse_reads() {
     for report in [first, second] {
         assert_contains(
             &report,
-            "\n3 reads with coarse tags: `HYDRACACHE_CHECK=explain cargo test` says why\n",
+            "\n3 reads with coarse tags: `HYDRACACHE_CHECK=explain cargo test` says why [coarse_tag]\n",
         );
         assert!(!report.contains("reloads all"), "{report}");
     }
@@ -44,7 +44,7 @@ fn explain_gives_each_reason_and_changes_no_file() {
         let line_of = |part: &str| text.lines().position(|line| line.contains(part)).expect("the text") + 1;
         let copy = Checkout::of(name, text, &[]);
         let report = copy.explain();
-        assert_contains(&report, "`on_rack` reloads all its entries after `empty`\n");
+        assert_contains(&report, "`on_rack` reloads all its entries after `empty` [coarse_tag]\n");
         for (code, reason) in [
             ("rack - 1", "in `empty`, the check cannot follow `rack - 1` to an argument"),
             ("delete from", "in `discard`, the check found no argument for `novels.writer`"),
@@ -61,7 +61,7 @@ fn explain_gives_each_reason_and_changes_no_file() {
 fn it_names_a_write_that_has_the_tag_for_another_read() {
     let letters = include_str!("programs/letters.rs").replace("select subject from", "select 1 from");
     let report = Checkout::of("letters", &letters, &[]).explain();
-    assert_contains(&report, "`in_tray` reloads all its entries after `burn`, `retitle`\n");
+    assert_contains(&report, "`in_tray` reloads all its entries after `burn`, `retitle` [coarse_tag]\n");
     assert_contains(&report, "\n  it shares `letters.tray` with `retitle`\n");
 }
 

@@ -103,7 +103,10 @@ fn a_count_gets_the_wildcard_instead_of_its_write_getting_the_collection() {
 fn a_write_has_one_finding_with_one_attribute() {
     let report = failures(Project::with_code(r#"fn f() { query("delete from users"); }"#).with_club());
     assert_eq!(report.matches("\n  fix: ").count(), 1, "{report}");
-    assert_contains(&report, "`f` deletes from `users`, but does not invalidate `card`, `members`\n");
+    assert_contains(
+        &report,
+        "`f` deletes from `users`, but does not invalidate `card`, `members` [missing_invalidation]\n",
+    );
     assert_contains(&report, r#"  fix: add `#[hydracache::invalidates(tags = ["sessions", "#);
 }
 
@@ -153,8 +156,11 @@ fn only_a_write_that_does_nothing_else_is_a_counter() {
     ];
     for (declarations, write, is_counter) in cases {
         let report = with_boats(&format!("{declarations} async fn f() {{ {write}; }}"));
-        let first =
-            if is_counter { "`boat`\n  this is a counter or a time" } else { "`boat`\n  fix: add `#[" };
+        let first = if is_counter {
+            "`boat` [missing_invalidation]\n  this is a counter or a time"
+        } else {
+            "`boat` [missing_invalidation]\n  fix: add `#["
+        };
         assert!(report.contains(first), "{write}\n{report}");
     }
 }
@@ -164,7 +170,7 @@ fn a_tag_with_the_text_of_a_fix_fails() {
     let code = r#"fn f() { query("delete from sessions"); cache.invalidate_tag("session:<the row's id>"); }"#;
     assert_eq!(
         failures(Project::with_code(code).with_club()),
-        "app/lib.rs:1: `f` has the tag `session:<the row's id>`, which has no id\n  \
+        "app/lib.rs:1: `f` has the tag `session:<the row's id>`, which has no id [placeholder_in_tag]\n  \
          fix: replace the part in angle brackets with a placeholder, such as `{id}`"
     );
 }

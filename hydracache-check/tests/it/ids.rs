@@ -160,7 +160,7 @@ fn a_tag_by_hand_with_another_argument_is_reported() {
         ("card:{holder}", "card", "card:{card}"),
         ("branch:{id}", "code", "branch:{code}"),
     ] {
-        let finding = format!("`{tag}` has the wrong id: the statement binds `{bound}`\n");
+        let finding = format!("`{tag}` has the wrong id: the statement binds `{bound}` [wrong_id]\n");
         assert_contains(&report, &format!("{finding}  fix: add `#[invalidates(tags = [\"{fix}\"])]`"));
     }
 }
@@ -169,7 +169,7 @@ fn a_tag_by_hand_with_another_argument_is_reported() {
 fn ids_that_may_be_equal_are_only_listed() {
     let listed = "  ids taken for equal: changed (`balance:{owner}` and `account.id`), \
         compared (`balance:{path}` and `account.id`), \
-        same_name (`balance:{id}` and `account.id`)";
+        same_name (`balance:{id}` and `account.id`) [unproved_id]";
     assert!(program("bank").report().unwrap_err().ends_with(listed));
 }
 

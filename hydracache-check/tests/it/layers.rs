@@ -93,7 +93,7 @@ fn the_refusal_has_a_way_out_for_a_pool() {
     let code = r#"async fn f(db: common::Db) { query("delete from boats").execute(&db).await; }"#;
     assert_contains(
         &failures(program("boats").directory(Project::with_code(code).path())),
-        "the connection of `f` may be a transaction that a layer commits later\n  \
+        "the connection of `f` may be a transaction that a layer commits later [no_safe_place]\n  \
         fix: if it is not a transaction, add `#[hydracache::invalidates(tags = [\"boats.rows\"])]` to `f`.",
     );
 }

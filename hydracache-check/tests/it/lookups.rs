@@ -17,7 +17,7 @@ fn stale_after_insert(store: &str) -> String {
     let insert = r#"fn f() { query("insert into offers values (1)").execute(db); }"#;
     let project = Project::with_store(&format!("{insert}\n{store}"), "");
     let is_listed =
-        listed(project.with_offers(), "may be stale").contains("(after f; the fix mode covers it)");
+        listed(project.with_offers(), "possibly_stale").contains("(after f; the fix mode covers it)");
     pairs(project.with_offers()) + if is_listed { "listed" } else { "" }
 }
 

@@ -4,23 +4,17 @@ use crate::project::{Project, assert_cases, assert_contains, failures, pairs, pr
 
 /// The functions that get an attribute. One that the fix mode refuses has a `?`.
 pub(crate) fn places(code: &str) -> String {
-    let report = report_of(code);
-    let mut places = Vec::new();
-    let mut lines = report.lines().peekable();
-    while let Some(line) = lines.next() {
-        if let (Some((subject, _)), Some(next)) = (line.split_once("does not invalidate"), lines.peek()) {
-            let name =
-                subject.rsplit_once("its caller").map_or(subject, |(_, caller)| caller).split('`').nth(1);
-            let mark = if next.starts_with("  fix: ") { "" } else { "?" };
-            places.push(format!("{}{mark}", name.unwrap_or_default()));
-        }
-    }
-    places.join(" ")
+    let gaps = program("boats").directory(project_of(code).path()).findings().gaps;
+    let places = gaps.iter().map(|gap| format!("{}{}", gap.function, if gap.is_refused { "?" } else { "" }));
+    places.collect::<Vec<_>>().join(" ")
 }
 
 fn report_of(code: &str) -> String {
-    let project = Project::with_code(&code.replace("WRITE", r#"query("delete from boats").execute(db)"#));
-    failures(program("boats").directory(project.path()))
+    failures(program("boats").directory(project_of(code).path()))
+}
+
+fn project_of(code: &str) -> Project {
+    Project::with_code(&code.replace("WRITE", r#"query("delete from boats").execute(db)"#))
 }
 
 #[test]
@@ -96,7 +90,7 @@ fn a_function_that_keeps_a_prepared_statement_is_refused() {
         fn open(db: &Client) -> Boats { db.execute("set x = 1"); Boats { clear: db.prepare("delete from boats") } }"#;
     assert_contains(
         &report_of(BOATS),
-        "cannot see what runs it\n  fix: prepare the statement in the function",
+        "cannot see what runs it [no_safe_place]\n  fix: prepare the statement in the function",
     );
     assert_eq!(
         places(&format!("{BOATS} fn f() {{ let tx = db.begin(); open(&tx); tx.commit(); }}")),
@@ -188,30 +182,33 @@ fn a_function_that_only_prepares_a_statement_leaves_it_to_its_caller() {
 fn each_refusal_has_its_reason_and_a_fix_that_fits() {
     const ATTRIBUTE: &str = r#"`#[hydracache::invalidates(tags = ["boats.rows"])]`"#;
     let cases = [
-        ("fn main() { WRITE; }", "program's end\n  fix: add NEW to a new function that `main` calls"),
+        (
+            "fn main() { WRITE; }",
+            "program's end [no_safe_place]\n  fix: add NEW to a new function that `main` calls",
+        ),
         (
             "#[cached] fn f() { WRITE; }",
-            "on each hit\n  fix: move the write out of `f`, to a function with NEW",
+            "on each hit [no_safe_place]\n  fix: move the write out of `f`, to a function with NEW",
         ),
         (
             "fn f(tx: &mut Transaction<'_, Pg>) { WRITE; }",
-            "not found\n  fix: add NEW to the function that calls `f` and commits",
+            "not found [no_safe_place]\n  fix: add NEW to the function that calls `f` and commits",
         ),
         (
             "fn f() -> BoxFuture { WRITE }",
-            "before the write\n  fix: make `f` an `async fn` that awaits the write, and add NEW",
+            "before the write [no_safe_place]\n  fix: make `f` an `async fn` that awaits the write, and add NEW",
         ),
         (
             "fn f() -> Query { WRITE }",
-            "not found\n  fix: add NEW to each function that runs the statement of `f`",
+            "not found [no_safe_place]\n  fix: add NEW to each function that runs the statement of `f`",
         ),
         (
             "fn f() { pool.with(|db| WRITE); }",
-            "may not end with `f`\n  fix: if `f` returns right after the write, add NEW",
+            "may not end with `f` [no_safe_place]\n  fix: if `f` returns right after the write, add NEW",
         ),
         (
             "fn f() { let mut work = cache.begin(&pool); WRITE; work.commit(); }",
-            "would bypass\n  fix: call `work.invalidates_tag(\"boats.rows\")` in `f`\n    and add `\"boats.rows\"` to the tags of `boat`",
+            "would bypass [no_safe_place]\n  fix: call `work.invalidates_tag(\"boats.rows\")` in `f`\n    and add `\"boats.rows\"` to the tags of `boat`",
         ),
     ];
     for (code, advice) in cases {

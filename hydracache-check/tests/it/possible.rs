@@ -13,7 +13,7 @@ fn assert_possible(store: &str, migration: &str) {
     let project = Project::with_store(store, migration);
     assert_eq!(failures(project.with_offers()), "", "{store}");
     assert_eq!(
-        listed(project.with_offers(), "may be stale"),
+        listed(project.with_offers(), "possibly_stale"),
         "offer (after f; the fix mode covers it)",
         "{store}"
     );
@@ -67,7 +67,7 @@ fn a_policy_may_read_other_tables_and_columns() {
     assert_possible(&format!("{load} {HIDE}"), policy);
     let dropped =
         Project::with_store(&format!("{load} {unshare}"), &format!("{policy} drop policy shared on offers;"));
-    assert_eq!(listed(dropped.with_offers(), "may be stale"), "");
+    assert_eq!(listed(dropped.with_offers(), "possibly_stale"), "");
 }
 
 #[test]
@@ -76,7 +76,7 @@ fn a_script_that_creates_a_table_may_change_others() {
     let possible_with = |script: &str| {
         listed(
             Project::of(&[("store/lib.rs", store), ("store/job.sql", script)]).with_offers(),
-            "may be stale",
+            "possibly_stale",
         )
     };
     assert_contains(&possible_with("create table copy (id integer); delete from offers;"), "offer (after f");
@@ -88,7 +88,7 @@ fn a_part_in_a_group_of_tasks_is_not_followed() {
     let stale_with = |code: &str| {
         let project = Project::with_store(&format!("{PART} {HIDE} fn load() {{ {code} }}"), "");
         let check = || project.with_offers().allow_read("part", "another test's");
-        [pairs(check()), listed(check(), "may be stale")].concat()
+        [pairs(check()), listed(check(), "possibly_stale")].concat()
     };
     assert_eq!(stale_with("tasks.spawn(async move { part(1) });"), "f>offer");
     assert_eq!(stale_with("thread::scope(|scope| scope.spawn(|| part(1)).join());"), "f>offer");
@@ -135,7 +135,7 @@ fn a_join_through_an_alias_may_find_a_new_parent() {
         fn load() { query("with c as (select offer_id as own from clicks) select title from c join offers o on o.id = c.own") }"#;
     let project = Project::with_store(store, "");
     assert_eq!(pairs(project.with_offers()), "click>offer");
-    assert_contains(&listed(project.with_offers(), "may be stale"), "offer (after f");
+    assert_contains(&listed(project.with_offers(), "possibly_stale"), "offer (after f");
 }
 
 #[test]
@@ -144,7 +144,7 @@ fn a_method_of_a_known_foreign_type_is_not_its_namesake() {
         r#"{HIDE} struct Mailer; impl Mailer {{ async fn send(&self) {{ query("select hidden from offers"); }} }}
         fn load() {{ get(http) }} async fn get(http: &reqwest::Client) {{ query("select 1 from clicks"); http.get(url).send().await }}"#
     );
-    assert_eq!(listed(Project::with_store(&store, "").with_offers(), "may be stale"), "");
+    assert_eq!(listed(Project::with_store(&store, "").with_offers(), "possibly_stale"), "");
 }
 
 /// The tags of `publish`, which changes the column that a helper may filter by.
@@ -190,8 +190,8 @@ fn a_query_that_does_not_parse_widens_only_its_own_tables() {
     let load =
         r#"fn load() { query("select title from offers"); query("select count from clicks where ) ("); }"#;
     let project = Project::with_store(&format!("{load} {HIDE}"), "");
-    assert_contains(&listed(project.with_offers(), "not understood"), "all columns of its tables count");
-    assert_eq!(listed(project.with_offers(), "may be stale"), "");
+    assert_contains(&listed(project.with_offers(), "not_understood"), "all columns of its tables count");
+    assert_eq!(listed(project.with_offers(), "possibly_stale"), "");
 }
 
 #[test]

@@ -5,7 +5,7 @@ use crate::placement::places;
 use crate::project::{Project, assert_cases, assert_contains, failures, listed, program};
 
 const OFFERS: &str = include_str!("programs/offers.rs");
-const CLOCK: &str = "may lag behind the clock";
+const CLOCK: &str = "clock_dependent_read";
 const DELETE: &str = r#"fn end() { query("delete from offers").execute(db); }"#;
 
 fn load(code: &str) -> String {
@@ -65,14 +65,17 @@ fn the_fix_mode_asks_before_the_first_tag_of_such_a_read() {
 fn a_ttl_closure_or_an_exception_answers() {
     let project = Project::with_store(&format!("{} {DELETE}", load("Utc::now()")), "");
     let allowed = || project.with_offers().allow_clock("offer", "may lag");
-    assert_eq!([listed(allowed(), CLOCK), listed(allowed(), "not needed")], ["", ""]);
-    assert_contains(&failures(allowed()), "`offer`\n  fix: add `#[hydracache::invalidates");
+    assert_eq!([listed(allowed(), CLOCK), listed(allowed(), "unneeded_exception")], ["", ""]);
+    assert_contains(
+        &failures(allowed()),
+        "`offer` [missing_invalidation]\n  fix: add `#[hydracache::invalidates",
+    );
 
     let with_end = load("Utc::now()").replace("load", "load_with_end");
     let project = Project::with_store(&format!("{with_end} {DELETE}"), "");
     assert_contains(
         &failures(project.with_offers()),
-        "`until_its_end`\n  fix: add `#[hydracache::invalidates",
+        "`until_its_end` [missing_invalidation]\n  fix: add `#[hydracache::invalidates",
     );
 }
 
@@ -123,8 +126,8 @@ fn the_first_run_asks_what_the_next_would_with_the_new_lines() {
     let report = copy.fix().unwrap_err();
     let line_of = |text: &str| copy.linked_text().lines().position(|line| line.contains(text)).unwrap() + 1;
     let question = format!(
-        r#"boats.rs:{}: `view` updates `boats.views`, but does not invalidate `boat`
-  this is a counter or a time. If it changes with each read, an invalidation leaves no hits
+        r#"boats.rs:{}: `view` updates `boats.views`, but does not invalidate `boat` [missing_invalidation]
+  this is a counter or a time. If it changes with each read, an invalidation leaves no hits [counter_write]
   fix, if it may lag: add `.allow_column("boats.views", "why")` to the check, and a `ttl` to `boat`
   or, if it must be exact: add `#[hydracache::invalidates(tags = ["boats.id:{{id}}"])]` to `view`
 if a stale value"#,
@@ -153,7 +156,7 @@ fn a_read_that_writes_is_listed_and_passes() {
     ];
     assert_cases(&cases, |body| {
         let project = Project::with_store(&format!("fn add_and_read() {{ {body}; }}"), "");
-        failures(project.with_offers()) + &listed(project.with_offers(), "writes only on a miss")
+        failures(project.with_offers()) + &listed(project.with_offers(), "write_in_read")
     });
 }
 
@@ -164,7 +167,7 @@ fn the_fix_mode_asks_about_such_a_read_until_an_exception_answers() {
         r#"fn add_and_read() { query("select id from offers"); query("delete from offers").execute(db); }"#,
     );
     let report = Checkout::of("offers", OFFERS, &[store]).fix().unwrap_err();
-    assert_contains(&report, "a hit skips the write in `position`\n");
+    assert_contains(&report, "a hit skips the write in `position` [write_in_read]\n");
     assert_contains(&report, r#"add `.allow_pair("position", "position", "why")` to the check"#);
     for answer in ["pair position position", "write add_and_read", "read position"] {
         let summary = Checkout::of("offers", OFFERS, &[store, ("exception.txt", answer)]).fix().unwrap();
@@ -177,7 +180,7 @@ fn an_exception_for_its_table_or_column_answers_too() {
     let store =
         r#"fn add_and_read() { query("select id from offers"); query("update clicks set count = 1"); }"#;
     let project = Project::with_store(store, "");
-    let writers = |check| listed(check, "writes only on a miss");
+    let writers = |check| listed(check, "write_in_read");
     assert_eq!(writers(project.with_offers().allow_table("clicks", "why")), "");
     assert_eq!(writers(project.with_offers().allow_column("clicks.count", "why")), "");
     assert_eq!(writers(project.with_offers().allow_column("clicks.offer_id", "why")), "position");
@@ -218,11 +221,11 @@ fn that_question_offers_a_new_function_and_the_attribute() {
         Project::with_code(r#"async fn f() { query("delete from boats").execute(db).await; mail().await; }"#);
     assert_contains(
         &failures(program("boats").directory(project.path())),
-        "`f` waits for `mail` after its commit, so reads would stay stale until it returns\n  \
+        "`f` waits for `mail` after its commit, so reads would stay stale until it returns [late_invalidation]\n  \
          fix: move the write and its commit to a new function, and run the fix mode again\n  \
          or, if reads may lag that long: add `#[hydracache::invalidates(tags = [\"boats.rows\"])]` to `f`",
     );
-    assert_eq!(listed(program("lamps"), "invalidates late"), "flicker (after `sleep`)");
+    assert_eq!(listed(program("lamps"), "late_invalidation"), "flicker (after `sleep`)");
     assert_eq!(failures(program("lamps")), "");
 }
 
@@ -242,10 +245,8 @@ fn an_advisory_lock_is_listed() {
         (r#"sqlx::postgres::PgAdvisoryLock::new("mail")"#, "f"),
         (r#"query("select pg_advisory_unlock($1)")"#, ""),
     ];
-    let label =
-        "takes an advisory lock against other processes, and a read under it must not come from the cache";
     assert_cases(&cases, |code| {
-        listed(Project::with_code(&format!("fn f() {{ {code} }}")).with_club(), label)
+        listed(Project::with_code(&format!("fn f() {{ {code} }}")).with_club(), "advisory_lock")
     });
 }
 

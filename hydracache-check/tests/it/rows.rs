@@ -69,7 +69,7 @@ fn prune_removes_a_loop_that_nothing_needs() {
 fn a_tag_from_the_result_covers_no_new_row_and_a_helper_only_the_row_that_it_gets() {
     assert_eq!(pairs(program("crates")), "unload>on_dock");
     assert_eq!(
-        listed(program("crates"), "may be stale"),
+        listed(program("crates"), "possibly_stale"),
         "in_bay (after weigh_next; the fix mode covers it), in_bay (after weigh_other; the fix mode covers it)"
     );
 }

@@ -43,10 +43,10 @@ fn its_reason_is_the_key() {
 
 #[test]
 fn a_tag_that_has_the_token_is_surplus() {
-    assert_contains(&listed(program("released/v0_1_29"), "surplus tags"), "withdraw (`passes.code:{code}`)");
+    assert_contains(&listed(program("released/v0_1_29"), "surplus_tag"), "withdraw (`passes.code:{code}`)");
 }
 
 #[test]
 fn a_key_that_shows_its_value_makes_no_secret() {
-    assert_eq!(listed(program("released/readable_keys"), "surplus tags"), "");
+    assert_eq!(listed(program("released/readable_keys"), "surplus_tag"), "");
 }

@@ -204,7 +204,7 @@ fn a_trigger_that_is_not_understood_fails_if_a_write_fires_it() {
         let summary = unfired.with_club().report().unwrap();
         assert_eq!(summary, "compared the tables of 4 reads and 1 write; the audit compares ids");
         assert_eq!(
-            listed(unfired.with_club().allow_trigger("run", "why"), "not needed"),
+            listed(unfired.with_club().allow_trigger("run", "why"), "unneeded_exception"),
             r#"`.allow_trigger("run", ..)`"#
         );
     }

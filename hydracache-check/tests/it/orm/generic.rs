@@ -53,7 +53,7 @@ fn a_caller_with_an_unknown_table_is_a_doubt_under_its_own_name() {
 
         // Earlier versions have advised an exception for the helper.
         assert_eq!(failures(allowing_helper(&project)), "");
-        assert_contains(&listed(allowing_helper(&project), "not understood"), "f (it gives `discard");
+        assert_contains(&listed(allowing_helper(&project), "not_understood"), "f (it gives `discard");
     }
 }
 
@@ -65,6 +65,6 @@ fn under_an_exception_for_the_helper_an_insert_is_only_listed() {
     );
     assert_eq!(pairs(only_new_writes(&project)), "f>listing");
     let allowed = || only_new_writes(&project).allow_write("seed", "runs before the first read");
-    assert_eq!([failures(allowed()), listed(allowed(), "not needed")], ["", ""]);
-    assert_eq!(listed(allowed(), "may be stale"), "listing (after f)");
+    assert_eq!([failures(allowed()), listed(allowed(), "unneeded_exception")], ["", ""]);
+    assert_eq!(listed(allowed(), "possibly_stale"), "listing (after f)");
 }

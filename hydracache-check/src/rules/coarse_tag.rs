@@ -1,9 +1,8 @@
-//! Finds the reads with coarse tags, and words why they have them.
+//! `coarse_tag`: a write reloads all entries of a read. `comparison/ids/why_coarse.rs` finds the reasons.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::join;
-use super::summary::counted;
+use super::{counted, join};
 use crate::comparison::{Loss, Reason};
 use crate::fix::Plan;
 use crate::program::Program;
@@ -16,17 +15,18 @@ const FILTER_ADVICE: &str =
     "if the callers of a write know the value that its row has, pass it and add it to the filter";
 
 /// Empty if no read is coarse.
-pub(super) fn count(program: &Program, plan: &Plan) -> String {
+pub(crate) fn count(program: &Program, plan: &Plan) -> String {
     match coarse_reads(program, plan).count() {
         0 => String::new(),
         count => format!(
-            "{} with coarse tags: `HYDRACACHE_CHECK=explain cargo test` says why",
+            "{} with coarse tags: `HYDRACACHE_CHECK=explain cargo test` says why [coarse_tag]",
             counted(count, "read")
         ),
     }
 }
 
-pub(super) fn explain(program: &Program, plan: &Plan) -> String {
+/// `.bind(name.to_lowercase())`, where an id needs the argument itself.
+pub(crate) fn explain(program: &Program, plan: &Plan) -> String {
     let mut lines: Vec<_> =
         coarse_reads(program, plan).flat_map(|read| explain_read(program, plan, read)).collect();
     if lines.is_empty() {
@@ -43,10 +43,14 @@ fn explain_read(program: &Program, plan: &Plan, read: FunctionId) -> Vec<String>
     let name = |id: FunctionId| format!("`{}`", program.names.shortest(id));
     let writes = emptying_writes(program, plan, read);
     if writes.is_empty() {
-        return vec![format!("{} has a coarse tag, but no known write invalidates it", name(read))];
+        return vec![format!(
+            "{} has a coarse tag, but no known write invalidates it [coarse_tag]",
+            name(read)
+        )];
     }
     let names: BTreeSet<_> = writes.keys().copied().map(name).collect();
-    let mut lines = vec![format!("{} reloads all its entries after {}", name(read), join(names, ", "))];
+    let mut lines =
+        vec![format!("{} reloads all its entries after {} [coarse_tag]", name(read), join(names, ", "))];
 
     let losses: Vec<_> =
         plan.losses.iter().filter(|loss| loss.read == read && writes.contains_key(&loss.write)).collect();

@@ -2,14 +2,14 @@
 
 use std::collections::BTreeSet;
 
-use super::join;
 use crate::comparison::{Finding, Gap};
 use crate::model::effects::{ALL, Kind, Names, overlap};
 use crate::program::Program;
+use crate::rules::join;
 use crate::schema::{Code, Schema, Trigger};
 use crate::tokens;
 
-pub(super) fn advice(program: &Program, finding: &Finding) -> BTreeSet<String> {
+pub(super) fn lines(program: &Program, finding: &Finding) -> BTreeSet<String> {
     finding.gaps.iter().filter_map(|gap| advice_for(program, gap)).collect()
 }
 
