@@ -16,6 +16,7 @@ mod layers;
 mod layouts;
 mod lending;
 mod lookups;
+mod messages;
 mod orm;
 mod placement;
 mod possible;
