@@ -66,7 +66,7 @@ impl<'a> Places<'a> {
         let mut inputs = self.program.source.functions[write].inputs();
         self.program.effects[write].completion.transaction.takes != Connection::Transaction
             && inputs.any(
-                |input| matches!(input, FnArg::Typed(typed) if is_named_like_transaction(&typed.ty, false)),
+                |input| matches!(input, FnArg::Typed(typed) if is_named_like_transaction(&typed.ty, None)),
             )
     }
 
@@ -136,13 +136,11 @@ impl<'a> Places<'a> {
     }
 }
 
-fn is_named_like_transaction(written: &Type, is_exclusive: bool) -> bool {
+fn is_named_like_transaction(written: &Type, mutability: Option<syn::token::Mut>) -> bool {
     match written {
-        Type::Reference(reference) => {
-            is_named_like_transaction(&reference.elem, reference.mutability.is_some())
-        }
+        Type::Reference(reference) => is_named_like_transaction(&reference.elem, reference.mutability),
         Type::Path(named) => named.path.segments.last().is_some_and(|last| match &*name_of(&last.ident) {
-            "Transaction" => is_exclusive || !last.arguments.is_none(),
+            "Transaction" => mutability.is_some() || !last.arguments.is_none(),
             name => matches!(
                 name,
                 "DatabaseTransaction"

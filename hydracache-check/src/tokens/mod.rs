@@ -11,7 +11,7 @@ mod scanner;
 use std::ops::Range;
 
 use self::blocks::Blocks;
-use self::scanner::{Scanner, Token};
+use self::scanner::{Backslash, Scanner, Token};
 
 /// A part of the text that is known only at run time.
 pub(crate) const HOLE: &str = "{}";
@@ -71,21 +71,21 @@ impl Tokens {
 }
 
 pub(crate) fn statements(text: &str) -> Vec<Tokens> {
-    let standard = split(text, false);
+    let standard = split(text, Backslash::Plain);
     if !text.contains("\\'") && !text.contains("\\\"") {
         return standard;
     }
     // A backslash escapes a quote only in MySQL. The wrong choice would turn statements into a string.
-    let escaped = split(text, true);
+    let escaped = split(text, Backslash::Escapes);
     let mistakes = |all: &[Tokens]| all.iter().map(|tokens| tokens.misplaced_quotes(text)).sum::<usize>();
     if mistakes(&escaped) < mistakes(&standard) { escaped } else { standard }
 }
 
-fn split(text: &str, has_escapes: bool) -> Vec<Tokens> {
+fn split(text: &str, backslash: Backslash) -> Vec<Tokens> {
     let mut all = Vec::new();
     let mut current = Tokens::default();
     let mut blocks = Blocks::default();
-    let mut scanner = Scanner::new(text, has_escapes);
+    let mut scanner = Scanner::new(text, backslash);
     while let Some((token, span)) = scanner.next(current.words.is_empty()) {
         match token {
             Token::Word(word) if word != ";" || blocks.is_open() => {

@@ -10,11 +10,17 @@ pub(super) enum Token {
     End,
 }
 
+/// What it does before a quote.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Backslash {
+    Plain,
+    Escapes,
+}
+
 pub(super) struct Scanner<'a> {
     text: &'a str,
     at: usize,
-    /// Whether a backslash escapes a quote.
-    has_escapes: bool,
+    backslash: Backslash,
     /// What MySQL's `DELIMITER` has chosen, unless it is a semicolon.
     delimiter: Option<&'a str>,
     /// MySQL runs what is in `/*!50001 .. */`, and its dumps put each view and trigger there.
@@ -22,8 +28,8 @@ pub(super) struct Scanner<'a> {
 }
 
 impl<'a> Scanner<'a> {
-    pub(super) fn new(text: &'a str, has_escapes: bool) -> Self {
-        Self { text, at: 0, has_escapes, delimiter: None, is_in_versioned_comment: false }
+    pub(super) fn new(text: &'a str, backslash: Backslash) -> Self {
+        Self { text, at: 0, backslash, delimiter: None, is_in_versioned_comment: false }
     }
 
     pub(super) fn rest(&self) -> &'a str {
@@ -42,7 +48,7 @@ impl<'a> Scanner<'a> {
             // `\g`, `\gset` and `\gexec` stand for a semicolon in `psql`.
             _ if rest.starts_with("\\g") => (Token::End, length_of_line(rest)),
             _ => {
-                let (word, length) = next_word(rest, self.has_escapes);
+                let (word, length) = next_word(rest, self.backslash);
                 (Token::Word(word), length)
             }
         };
@@ -95,7 +101,7 @@ impl<'a> Scanner<'a> {
 }
 
 /// The token at the start of the text, and its length in bytes.
-fn next_word(text: &str, has_escapes: bool) -> (String, usize) {
+fn next_word(text: &str, backslash: Backslash) -> (String, usize) {
     let token = |word: &str, length| (word.to_owned(), length);
     let string = |length: Option<usize>| match length {
         Some(length) => token(STRING, length),
@@ -107,10 +113,12 @@ fn next_word(text: &str, has_escapes: bool) -> (String, usize) {
         None => token(OPEN_QUOTE, 1),
     };
     match text.as_bytes() {
-        [b'\'', ..] => string(length_of_quoted(text, has_escapes)),
-        [b'e' | b'E', b'\'', ..] => string(length_of_quoted(&text[1..], true).map(|length| length + 1)),
-        [b'"', ..] => name(length_of_quoted(text, has_escapes)),
-        [b'`', ..] => name(length_of_quoted(text, false)),
+        [b'\'', ..] => string(length_of_quoted(text, backslash)),
+        [b'e' | b'E', b'\'', ..] => {
+            string(length_of_quoted(&text[1..], Backslash::Escapes).map(|length| length + 1))
+        }
+        [b'"', ..] => name(length_of_quoted(text, backslash)),
+        [b'`', ..] => name(length_of_quoted(text, Backslash::Plain)),
         // SQLite quotes a name as `[name]`. An array may contain strings and other arrays.
         [b'[', b'A'..=b'Z' | b'a'..=b'z', ..] => match text[1..].find(['[', ']', '\'']) {
             Some(end) if text[1 + end..].starts_with(']') => name(Some(end + 2)),
@@ -149,7 +157,7 @@ fn length_of_word(text: &str) -> usize {
 }
 
 /// The text begins with its quote. A doubled quote does not end it.
-fn length_of_quoted(text: &str, has_escapes: bool) -> Option<usize> {
+fn length_of_quoted(text: &str, backslash: Backslash) -> Option<usize> {
     let bytes = text.as_bytes();
     let quote = bytes[0];
     let mut at = 1;
@@ -157,7 +165,7 @@ fn length_of_quoted(text: &str, has_escapes: bool) -> Option<usize> {
         match *bytes.get(at)? {
             byte if byte == quote && bytes.get(at + 1) == Some(&quote) => at += 2,
             byte if byte == quote => return Some(at + 1),
-            b'\\' if has_escapes => at += 2,
+            b'\\' if backslash == Backslash::Escapes => at += 2,
             _ => at += 1,
         }
     }
