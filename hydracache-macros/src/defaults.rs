@@ -78,7 +78,7 @@ impl Defaults {
             "receiver" => self.receiver = Some(read_receiver(&option, input)?),
             "ttl" => self.ttl = Some(Ttl::read(&option, input)?),
             "lag" => {
-                let text = read_literal(input, &option.takes("a duration"))?;
+                let text = read_literal(input, &option.takes_literal("a duration"))?;
                 self.lag = Some(read_lag(&text).map(|lag| (text, lag))?);
             }
             "tags" => match read_tags(&option, input)? {

@@ -167,6 +167,16 @@ impl OptionName {
         format!("`{}` takes {what}: `{}`", self.name, self.example)
     }
 
+    /// The same for an option that takes no expression, although `ttl` does.
+    pub(crate) fn takes_literal(&self, what: &str) -> String {
+        let takes = self.takes(&format!("{what} as a string literal"));
+        if !["refresh_ahead", "stale_while_revalidate", "stale_on_error", "lag"].contains(&self.name) {
+            return takes;
+        }
+        let setting = self.name.to_uppercase();
+        format!("{takes}; to change it without a rebuild, set `HYDRACACHE_FUNCTIONS__<NAME>__{setting}`")
+    }
+
     /// Checks that an option without a value has none.
     pub(crate) fn read_flag(&self, input: ParseStream<'_>) -> syn::Result<()> {
         if input.peek(Token![=]) || input.peek(syn::token::Paren) {

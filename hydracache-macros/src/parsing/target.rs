@@ -38,12 +38,30 @@ impl Target {
         spelled(&quote!(#path(#(#arguments),*)))
     }
 
-    /// A call of a function on the handle of the cached function.
+    /// The call of `entry`, `writing` or `pending_all` with which a write uses the cached function.
     pub(crate) fn on_handle(&self, function: &str) -> TokenStream {
-        self.on_handle_with(function, &TokenStream::new())
+        if !self.is_method() {
+            return self.on_handle_with(function, &TokenStream::new());
+        }
+        // The compiler's own error for a missing argument would not say that it is `self`.
+        let kind: u8 = match function {
+            "entry" => 0,
+            "writing" => 1,
+            _ => 2,
+        };
+        let span = generated(self.path.span());
+        let function = format_ident!("{function}", span = span);
+        let (handle, arguments) = (self.handle(), &self.arguments);
+        let given = arguments.len();
+        let runtime = syn::Ident::new("__hydracache", span);
+        quote_spanned! {span=> ({
+            #[allow(unused_imports, reason = "the handle may have the function itself")]
+            use #runtime::WithoutInstance as _;
+            #handle __given::<#kind, #given>()
+        }).#function(#(#arguments),*) }
     }
 
-    /// The same with another argument after those of the key.
+    /// A call of a function on the handle, with another argument after those of the key.
     pub(crate) fn on_handle_with(&self, function: &str, also: &TokenStream) -> TokenStream {
         let span = generated(self.path.span());
         let function = format_ident!("{function}", span = span);

@@ -50,6 +50,11 @@ impl Put {
         args
     }
 
+    /// The value, if it is evaluated before the body.
+    pub(super) fn early_value(&self) -> Option<&Expr> {
+        self.value.as_ref().filter(|value| !mentions_result(value))
+    }
+
     fn read_item(&mut self, input: ParseStream<'_>, errors: &mut Errors) -> syn::Result<()> {
         if is_option_next(&ACCEPTED, input) {
             let option = self.given.read_name(&ACCEPTED, input, errors)?;

@@ -79,8 +79,16 @@ impl Rows {
 
     /// How the registry shows its entries.
     pub(crate) fn shown_targets(&self) -> impl Iterator<Item = String> {
-        let (pattern, list) = (spelled(&self.pattern), spelled(&self.list));
-        self.targets.iter().map(move |target| format!("{} for {pattern} in {list}", target.shown()))
+        self.targets.iter().map(|target| self.with_loop(&target.shown()))
+    }
+
+    /// Its tags in the same form.
+    pub(super) fn shown_tags(&self) -> impl Iterator<Item = String> {
+        self.tags.iter().map(|tag| self.with_loop(&tag.shown()))
+    }
+
+    fn with_loop(&self, shown: &str) -> String {
+        format!("{shown} for {} in {}", spelled(&self.pattern), spelled(&self.list))
     }
 
     /// The loop around these statements.

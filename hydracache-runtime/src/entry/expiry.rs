@@ -158,6 +158,14 @@ impl Entry {
         self.fresh_until.fetch_min(now.raw(), Ordering::AcqRel);
     }
 
+    /// Whether the time to live is zero, or is inherited from a value for which it is.
+    #[inline]
+    pub(crate) fn has_zero_ttl(&self) -> bool {
+        let end = self.fresh_until();
+        let inherits_zero = self.dependencies().is_some_and(|all| all.has_zero_ttl && end <= all.end(true));
+        inherits_zero || (end <= self.created && !self.is_manually_expired())
+    }
+
     pub(crate) fn is_manually_expired(&self) -> bool {
         self.is_manually_expired.load(Ordering::Relaxed)
     }

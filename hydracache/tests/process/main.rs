@@ -138,6 +138,37 @@ fn the_children_of_a_fork_get_different_markers() {
     });
 }
 
+/// The lifetime of an entry with jitter in a new process, in minutes. All such processes count alike.
+fn minutes_in_a_child(builder: hydracache::LocalBuilder) -> u64 {
+    let (mut from_child, mut to_parent) = std::io::pipe().unwrap();
+    let fork::Fork::Parent(child) = fork::fork().unwrap() else {
+        let cache = builder.name("jittered").jitter(50).default_ttl(Duration::from_secs(1 << 32)).build();
+        stores(&cache);
+        let request = Request::get("/caches/jittered/explain?key=key").body(Body::empty()).unwrap();
+        let answer = block_on(HydraCacheActuator::discover().routes().oneshot(request)).unwrap();
+        let text = block_on(axum::body::to_bytes(answer.into_body(), usize::MAX)).unwrap();
+        let explained: serde_json::Value = serde_json::from_slice(&text).unwrap();
+        let time = |field: &str| explained["entry"][field].as_u64().unwrap();
+        to_parent.write_all(&((time("fresh_until") - time("stored_at")) / 60_000).to_le_bytes()).unwrap();
+        process::exit(0);
+    };
+    drop(to_parent);
+    let mut minutes = [0; 8];
+    from_child.read_exact(&mut minutes).unwrap();
+    assert_eq!(fork::waitpid(child).unwrap(), 0);
+    u64::from_le_bytes(minutes)
+}
+
+#[test]
+fn jitter_differs_between_processes_unless_a_test_has_its_own_clock() {
+    in_own_process("jitter_differs_between_processes_unless_a_test_has_its_own_clock", &[], || {
+        let real = [(); 3].map(|()| minutes_in_a_child(HydraCache::local()));
+        assert_ne!(real, [real[0]; 3]);
+        let manual = [(); 3].map(|()| minutes_in_a_child(HydraCache::local().clock(ManualClock::new())));
+        assert_eq!(manual, [manual[0]; 3]);
+    });
+}
+
 /// Keeps its worker until a caller waits for it, and for longer than a runtime may seem to stall.
 #[cached]
 fn busy() -> u32 {

@@ -20,6 +20,7 @@ pub mod allowed_lints;
 pub mod attributes_of_the_function;
 pub mod cacheable;
 pub mod caches;
+pub mod changed_arguments;
 pub mod early_returns;
 pub mod errors_that_are_not_send;
 pub mod format_captures;

@@ -5,6 +5,7 @@ mod cost;
 mod effects;
 mod errors;
 mod habits;
+mod hidden_values;
 mod links;
 mod messages;
 mod production;

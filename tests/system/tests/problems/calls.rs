@@ -91,7 +91,7 @@ fn rows(ids: &[u64]) -> HashMap<u64, u64> {
 }
 
 cured_by_options! {
-    zero_ttl in local(), (ttl = Duration::ZERO) => (ttl = SECOND)
+    endless_ttl in local(), (ttl = Duration::MAX) => (ttl = SECOND)
         fn call() -> u8 { 1 }
         async |_| call().await;
     zero_from_closure in local(), (ttl = |left| SECOND * *left) => (ttl = |left| SECOND * *left, unless = |left| *left == 0)

@@ -69,6 +69,28 @@ pub(crate) async fn constant_key(cured: bool) -> Runtime {
     Runtime::current()
 }
 
+pub(crate) async fn value_before_write(cured: bool) -> Runtime {
+    #[cached]
+    fn revision() -> u64 {
+        0
+    }
+    #[hydracache::cache_put(revision() = *row)]
+    fn planted_save(row: &mut u64) -> u64 {
+        *row += 1;
+        *row
+    }
+    #[hydracache::cache_put(revision())]
+    fn save(row: &mut u64) -> u64 {
+        *row += 1;
+        *row
+    }
+
+    let write = if cured { save } else { planted_save };
+    write(&mut revision());
+    assert_eq!(revision::peek(), if cured { Some(1) } else { None });
+    Runtime::current()
+}
+
 pub(crate) async fn literal_placeholder(cured: bool) -> Runtime {
     #[cached(tags = |_| std::iter::once(Tag::from("shop:{shop}")))]
     fn planted_orders(shop: u64) -> u64 {

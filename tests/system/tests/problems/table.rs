@@ -85,7 +85,8 @@ rows! {
     FeedFlushes, feed_flushes, Loads, "raise `row_limit`", databases::feed_flushes;
     Forked, forked, Loads, "after the fork", setup::forked;
 
-    Bypassed, bypassed, Loads, "the options", calls::zero_ttl;
+    Bypassed, bypassed, Loads, "the options", calls::endless_ttl;
+    ValueBeforeWrite, value_before_write, Loads, "Return the saved row", setup::value_before_write;
     NotStored, not_stored, Loads, "smaller parts", calls::too_large;
     NotStoredByTtl, not_stored, Loads, "`unless`", calls::zero_from_closure;
     NoWeight, no_weight, Loads, "`weight = ", calls::no_weight;

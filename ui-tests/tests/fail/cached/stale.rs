@@ -83,4 +83,15 @@ mod windows_without_ttl {
     }
 }
 
+mod stale_on_error_is_an_expression {
+    use std::time::Duration;
+
+    use hydracache::cached;
+
+    #[cached(ttl = "1m", stale_on_error = Duration::from_secs(60))]
+    fn f(id: u64) -> Result<u64, String> {
+        Ok(id)
+    }
+}
+
 fn main() {}

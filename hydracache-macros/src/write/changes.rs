@@ -1,0 +1,103 @@
+//! What the body of a write changes after the attribute has read it.
+//!
+//! Targets and values without `result` are evaluated before the body, which may consume the arguments.
+
+use proc_macro2::{Span, TokenStream};
+use quote::{ToTokens, quote_spanned};
+use syn::ext::IdentExt;
+use syn::spanned::Spanned;
+use syn::visit::{self, Visit};
+use syn::{Expr, ExprAssign, FnArg, Local, Pat};
+
+use crate::cached::signature::{Signature, bound_names};
+use crate::cached::tokens::runtime_at;
+use crate::diagnostics::{generated, spelled};
+use crate::parsing::values::mentions;
+
+/// What a function may change of its arguments.
+#[derive(Default)]
+pub(super) struct Changes {
+    /// `self` and the arguments that are `mut` or `&mut`.
+    arguments: Vec<String>,
+    /// The fields that the body assigns, such as `self.id`, and where.
+    fields: Vec<(String, Span)>,
+}
+
+impl Changes {
+    pub(super) fn of(signature: &Signature) -> Self {
+        let mut changes = Self::default();
+        for input in &signature.item.sig.inputs {
+            match input {
+                _ if !mentions(&input.to_token_stream(), "mut") => {}
+                FnArg::Receiver(_) => changes.arguments.push("self".to_owned()),
+                FnArg::Typed(typed) => {
+                    changes.arguments.extend(bound_names(&typed.pat).iter().map(|it| it.unraw().to_string()));
+                }
+            }
+        }
+        changes.visit_block(&signature.item.block);
+        changes
+    }
+
+    /// The first argument in the `value` of a `#[cache_put]` that the body may change.
+    pub(super) fn argument_in(&self, value: &Expr) -> Option<&str> {
+        let value = value.to_token_stream();
+        self.arguments.iter().find(|name| mentions(&value, name)).map(String::as_str)
+    }
+
+    /// Where the body assigns a field that a target uses. `target` is the text that the registry shows.
+    pub(super) fn assignment_in(&self, target: &str) -> Option<Span> {
+        let target = target.replace(" . ", ".");
+        // Without such an argument, the body assigns the field of a local variable with the same name.
+        if !self.arguments.iter().any(|name| has_place(&target, name)) {
+            return None;
+        }
+        self.fields.iter().find(|(field, _)| has_place(&target, field)).map(|(_, span)| *span)
+    }
+
+    fn add_fields(&mut self, assigned: &Expr) {
+        match assigned {
+            Expr::Tuple(tuple) => tuple.elems.iter().for_each(|one| self.add_fields(one)),
+            Expr::Field(_) => self.fields.push((as_written(assigned), assigned.span())),
+            _ => {}
+        }
+    }
+}
+
+impl Visit<'_> for Changes {
+    fn visit_expr_assign(&mut self, assign: &ExprAssign) {
+        self.add_fields(&assign.left);
+        visit::visit_expr_assign(self, assign);
+    }
+
+    /// `let mut row = row`, which is also how `#[async_trait]` writes a `mut` argument.
+    fn visit_local(&mut self, local: &Local) {
+        if let (Pat::Ident(name), Some(init)) = (&local.pat, &local.init)
+            && name.mutability.is_some()
+            && as_written(&name.ident) == as_written(&init.expr)
+        {
+            self.arguments.push(as_written(&name.ident));
+        }
+        visit::visit_local(self, local);
+    }
+}
+
+/// The statement that makes the compiler warn of an assignment.
+pub(super) fn warning(assignment: Span) -> TokenStream {
+    let runtime = runtime_at(assignment);
+    quote_spanned!(generated(assignment)=> #runtime::assigned_target();)
+}
+
+/// `#[async_trait]` renames `self` in the body, but not in the attribute.
+fn as_written(code: &impl ToTokens) -> String {
+    spelled(code).replace("__self", "self")
+}
+
+/// Whether `text` has a place such as `row.id`, and not only `row.idle` or `other.row.id`.
+fn has_place(text: &str, place: &str) -> bool {
+    let is_in_name = |c: char| c.is_alphanumeric() || c == '_';
+    text.match_indices(place).any(|(at, _)| {
+        let continues_path = text[..at].ends_with(|c| is_in_name(c) || c == '.');
+        !continues_path && !text[at + place.len()..].starts_with(is_in_name)
+    })
+}

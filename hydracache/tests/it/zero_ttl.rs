@@ -1,0 +1,182 @@
+//! A time to live of zero, as a configuration writes "off": nothing is stored, and nothing is reported.
+
+use std::collections::HashMap;
+use std::sync::atomic::AtomicU64;
+use std::sync::atomic::Ordering::SeqCst;
+use std::time::Duration;
+
+use hydracache::testing::ManualClock;
+use hydracache::{CacheOptions, HydraCache, Runtime, cache_put, cached, cached_impl};
+use serde_json::json;
+
+use crate::support::runtime_over;
+
+const SECOND: Duration = Duration::from_secs(1);
+
+#[derive(Default)]
+struct Rates {
+    rate: AtomicU64,
+    clock: ManualClock,
+}
+
+#[cached_impl(receiver = skip)]
+impl Rates {
+    #[cached(ttl = Duration::ZERO)]
+    fn rate(&self) -> u64 {
+        self.clock.advance(SECOND);
+        self.rate.load(SeqCst)
+    }
+
+    #[cached(ttl = Duration::ZERO, bulk = ids)]
+    fn rates(&self, ids: &[u8]) -> HashMap<u8, u64> {
+        ids.iter().map(|id| (*id, self.rate.load(SeqCst))).collect()
+    }
+
+    #[cached(ttl = Duration::ZERO)]
+    fn failure(&self) -> Result<u64, u64> {
+        Err(self.rate.load(SeqCst))
+    }
+
+    #[cached]
+    fn total(&self) -> u64 {
+        self.rate()
+    }
+
+    #[cached]
+    fn page(&self) -> u64 {
+        self.total()
+    }
+
+    #[cached]
+    fn of_bulk(&self) -> u64 {
+        self.rates(&[1])[&1]
+    }
+
+    #[cached]
+    fn of_failure(&self) -> u64 {
+        self.failure().unwrap_err()
+    }
+
+    #[cached(ttl = "1h", inherit_ttl)]
+    fn inheriting(&self) -> u64 {
+        self.rate()
+    }
+
+    #[cached(ttl = "1h")]
+    fn with_own_ttl(&self) -> u64 {
+        self.rate()
+    }
+
+    #[cached]
+    fn over_own_ttl(&self) -> u64 {
+        self.with_own_ttl()
+    }
+
+    #[cache_put(Self::rate())]
+    fn set(&self, rate: u64) -> u64 {
+        self.rate.store(rate, SeqCst);
+        rate
+    }
+}
+
+fn with_rates(test: impl FnOnce(&Rates)) {
+    let rates = Rates::default();
+    let runtime = runtime_over(HydraCache::local().clock(rates.clock.clone()).build());
+    runtime.sync_scope(|| test(&rates));
+    assert_eq!(runtime.problems(), [""; 0]);
+}
+
+#[test]
+fn a_caller_that_inherits_a_zero_follows_the_source() {
+    let callers = [Rates::total, Rates::page, Rates::of_bulk, Rates::of_failure, Rates::inheriting];
+    for (at, caller) in callers.into_iter().enumerate() {
+        with_rates(|rates| {
+            assert_eq!(caller(rates), 0);
+            rates.rate.store(2, SeqCst);
+            assert_eq!(caller(rates), 2, "caller {at}");
+        });
+    }
+}
+
+#[test]
+fn a_caller_with_its_own_ttl_stays_cached() {
+    with_rates(|rates| {
+        rates.over_own_ttl();
+        rates.rate.store(2, SeqCst);
+        assert_eq!([rates.with_own_ttl(), rates.over_own_ttl()], [0, 0]);
+        assert_eq!(Rates::over_own_ttl_cache().stats().loads, 1);
+    });
+}
+
+#[test]
+fn a_zero_stores_nothing_and_counts_as_a_bypass() {
+    with_rates(|rates| {
+        rates.rate();
+        rates.set(2);
+        Rates::rate_cache().put(3).local().unwrap();
+        assert_eq!((Rates::rate_cache().peek(), Rates::rate_cache().stats().bypassed), (None, 1));
+    });
+}
+
+#[test]
+fn a_stale_value_does_not_extend_a_zero() {
+    #[cached(skip(rates), ttl = "1s", stale_on_error = "1h")]
+    fn currency(rates: &Rates) -> Result<u8, ()> {
+        if rates.rate.load(SeqCst) == 0 { Ok(1) } else { Err(()) }
+    }
+    #[cached(skip(rates))]
+    fn price(rates: &Rates) -> u64 {
+        rates.rate() * u64::from(currency(rates).unwrap())
+    }
+    with_rates(|rates| {
+        for rate in 0..4 {
+            rates.rate.store(rate, SeqCst);
+            assert_eq!(price(rates), rate);
+        }
+    });
+}
+
+#[test]
+fn callers_of_other_bypassed_calls_stay_cached() {
+    #[cached(ttl = Duration::MAX)]
+    fn endless() {}
+    #[cached(when = false)]
+    fn declined() {}
+    #[cached]
+    fn caller() {
+        endless();
+        declined();
+    }
+    crate::support::isolated_sync(|| {
+        (0..3).for_each(|_| caller());
+        assert_eq!(caller::stats().loads, 1);
+        assert!(Runtime::current().problems().concat().contains("292 years"));
+    });
+}
+
+#[test]
+fn the_setting_may_be_zero_even_with_a_refresh_window() {
+    #[cached(name = "zero.fixed", ttl = "1h", refresh_ahead = "1m", none = "1m")]
+    fn fixed() -> Option<u8> {
+        None
+    }
+    let config = serde_json::from_value(json!({"functions": {"zero.fixed": {"ttl": "0"}}})).unwrap();
+    let runtime = Runtime::builder().named("side", HydraCache::local()).config(config).build().unwrap();
+    runtime.sync_scope(|| {
+        fixed();
+        fixed::put(None).local().unwrap();
+        assert_eq!(fixed::peek(), None);
+    });
+    assert_eq!(runtime.problems(), [""; 0]);
+}
+
+#[test]
+fn a_cache_takes_a_zero_only_if_it_is_switched_off() {
+    let builder = || HydraCache::local().default_ttl(Duration::ZERO);
+    assert!(builder().try_build().unwrap_err().to_string().contains("`enabled(false)`"));
+    let cache = builder().enabled(false).build();
+    cache.put("key", 1, CacheOptions::new()).local().unwrap();
+    assert_eq!(cache.peek::<i32>("key").unwrap(), None);
+    let zero = CacheOptions::new().ttl(Duration::ZERO);
+    assert!(HydraCache::local().build().put("key", 1, zero).local().is_err());
+}
