@@ -11,6 +11,9 @@ mod readme {}
 #[doc = include_str!("../../docs/guide/first_cache.md")]
 mod first_cache {}
 
+#[doc = include_str!("../../docs/guide/http.md")]
+mod http {}
+
 #[doc = include_str!("../../docs/guide/fix_mode.md")]
 mod fix_mode {}
 

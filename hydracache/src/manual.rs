@@ -26,7 +26,7 @@ pages!(docs: design, glossary, guarantees);
 pub mod reference {
     pages!(docs/reference:
         attributes, audit, browser, bulk, check, disk, drivers, keys, limits, loads, memory, moving_over,
-        nested, problems, replicas, rows, settings, sharing, stale_values, values
+        nested, problems, recipes, replicas, rows, settings, sharing, stale_values, values
     );
 
     #[doc(hidden)]

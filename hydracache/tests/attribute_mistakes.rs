@@ -170,6 +170,33 @@ fn write(shop: u8) -> u8 {
     shop
 }
 
+struct SecretString(&'static str);
+
+struct SecretKey;
+
+struct SecretsManagerClient;
+
+#[cached(key = "{user}")]
+fn wrong_login(user: &str, password: &SecretString) -> bool {
+    password.0 == user
+}
+
+#[cached(key = (user, password.0.len()))]
+fn with_a_digest(user: &str, password: &SecretString) -> bool {
+    password.0 == user
+}
+
+#[cached(key = "{id}", skip(token))]
+fn with_a_skipped_secret(id: u8, token: &SecretString) -> usize {
+    usize::from(id) + token.0.len()
+}
+
+#[cached(key = "{id}")]
+fn with_secrets_of_the_server(id: u8, key: &SecretKey, secrets: &SecretsManagerClient) -> u8 {
+    let _ = (key, secrets);
+    id
+}
+
 #[derive(Debug, Clone, Copy, Default, PartialEq)]
 struct Note {
     id: u8,
@@ -292,6 +319,7 @@ fn each_mistake_is_reported_and_nothing_else() {
         ("wrong_branch", "`shop:{shop}`"),
         ("wrong_key", "`page:{request.path}`"),
         ("wrong_write", "`shop:{shop}`"),
+        ("wrong_login", "leaves out `password`"),
         ("wrong_save", "may change `row`"),
         ("wrong_mut_value", "may change `row`"),
         ("wrong_rebound", "may change `row`"),

@@ -4,6 +4,7 @@
 #![allow(clippy::unnecessary_wraps, reason = "the return types are what is tested")]
 
 mod from_cached;
+mod from_moka;
 mod from_others;
 mod to_memoize;
 

@@ -8,6 +8,10 @@ mod check;
 mod command;
 mod computations;
 mod fix_mode;
+#[cfg(feature = "http")]
+mod http;
+#[cfg(feature = "manual-clock")]
+mod recipes;
 #[cfg(feature = "redis")]
 mod renamed_tag;
 #[cfg(feature = "redis")]
@@ -17,6 +21,17 @@ mod service;
 fn blocks<'a>(page: &'a str, language: &str) -> Vec<&'a str> {
     let fenced = page.split("```").skip(1).step_by(2);
     fenced.filter_map(|block| block.strip_prefix(language)?.strip_prefix('\n')).collect()
+}
+
+/// Checks that each Rust block of a page is a part of `source`, apart from its indentation.
+#[cfg(feature = "manual-clock")]
+fn assert_contains_blocks(source: &str, page: &str) {
+    let dense = |code: &str| code.split_whitespace().collect::<String>();
+    let shown = blocks(page, "rust,ignore");
+    assert!(!shown.is_empty());
+    for block in shown {
+        assert!(dense(source).contains(&dense(block)), "the source lacks this block:\n{block}");
+    }
 }
 
 /// A program without its opening comment.

@@ -46,5 +46,6 @@ mod recursions;
 mod refreshes;
 mod sweeps;
 mod timeouts;
+mod turns;
 mod world;
 mod zones;

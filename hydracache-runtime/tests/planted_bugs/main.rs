@@ -86,6 +86,8 @@ fn every_bug_has_a_test() {
             // Threads rarely meet in the short windows of these bugs. Models detect them.
             | PlantedBug::MarkedBeforeVersion
             | PlantedBug::SilentConcurrentLoad
+            | PlantedBug::WaiterFollowsEarlierLoad
+            | PlantedBug::SilentEndOfTurn
             | PlantedBug::RecordedBeforeChange
             | PlantedBug::StampAfterLook
             | PlantedBug::OtherCachesNotTold

@@ -61,6 +61,7 @@ mod serialized_keys;
 mod shapes;
 mod shared_conditions;
 mod skipped_fields;
+mod slow_sources;
 mod spawning;
 mod stale_if;
 mod support;

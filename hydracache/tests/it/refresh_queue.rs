@@ -4,45 +4,24 @@ use std::collections::HashMap;
 use std::convert::Infallible;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering::SeqCst};
 use std::sync::{Arc, Mutex, mpsc};
-use std::task::Waker;
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use hydracache::clock::{Alarm, Clock};
 use hydracache::testing::ManualClock;
 use hydracache::{CacheOptions, HydraCache, RefreshOptions, Runtime, cached};
 use tokio::time::{Instant, sleep};
+
+use crate::support::Paused;
 
 const SECOND: Duration = Duration::from_secs(1);
 const QUERY: Duration = Duration::from_millis(5);
 const FOREVER: Duration = Duration::from_hours(24);
 
-/// Follows the paused time of tokio.
-#[derive(Debug)]
-struct Paused(Instant, tokio::runtime::Handle);
-
-impl Clock for Paused {
-    fn now(&self) -> Duration {
-        let _in_tokio = self.1.enter();
-        self.0.elapsed()
-    }
-
-    fn wake_at(&self, at: Duration, waker: Waker) -> Alarm {
-        let at = self.0 + at;
-        let task = self.1.spawn(async move {
-            tokio::time::sleep_until(at).await;
-            waker.wake();
-        });
-        Alarm::new(move || task.abort())
-    }
-}
-
 fn simulate(test: impl AsyncFnOnce(&Arc<Source>)) {
     let tokio =
         tokio::runtime::Builder::new_current_thread().enable_time().start_paused(true).build().unwrap();
     tokio.block_on(async {
-        let cache =
-            HydraCache::local().max_capacity(20_000).clock(Paused(Instant::now(), tokio.handle().clone()));
+        let cache = HydraCache::local().max_capacity(20_000).clock(Paused::new());
         let runtime = Runtime::builder().cache(cache).named("side", HydraCache::local()).build().unwrap();
         runtime.scope(test(&Arc::default())).await;
     });

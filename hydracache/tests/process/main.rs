@@ -2,6 +2,7 @@
 #![cfg(target_os = "linux")]
 #![allow(clippy::unwrap_used, reason = "a test may unwrap")]
 
+mod caches_in_fields;
 mod memoized;
 
 use std::io::{Read as _, Write as _};

@@ -1,7 +1,8 @@
 //! Mistakes in the options or in the body of one function.
 
 use std::collections::HashMap;
-use std::sync::LazyLock;
+use std::io;
+use std::sync::{Arc, LazyLock};
 use std::time::Duration;
 
 use futures_util::FutureExt as _;
@@ -90,6 +91,22 @@ fn rows(ids: &[u64]) -> HashMap<u64, u64> {
     ids.iter().map(|id| (*id, *id)).collect()
 }
 
+/// Ends a slow load.
+#[derive(Clone, Default)]
+struct Done(Arc<tokio::sync::Notify>);
+
+/// Fails after the other tasks have begun to wait.
+async fn refuse() -> io::Result<u8> {
+    for _ in 0..3 {
+        yield_now().await;
+    }
+    Err(io::ErrorKind::ConnectionRefused.into())
+}
+
+fn copy_error(error: &io::Error) -> io::Error {
+    error.kind().into()
+}
+
 cured_by_options! {
     endless_ttl in local(), (ttl = Duration::MAX) => (ttl = SECOND)
         fn call() -> u8 { 1 }
@@ -126,6 +143,17 @@ cured_by_options! {
             let (done, worker) = tokio::sync::oneshot::channel();
             tokio::join!(call(Some(worker)), async { done.send(call(None).await) }, pass(40))
         };
+    error_without_a_copy in local(), () => (share_error = copy_error)
+        fn call() -> io::Result<u8> { refuse().await }
+        async |_| join_all((0..50).map(|_| tokio::spawn(call()))).await;
+    stopped_load in local(), (skip(done)) => (skip(done), load_timeout = "2m")
+        fn call(done: Done) -> Result<u8, hydracache::LoadError> { done.0.notified().await; Ok(1) }
+        async |_| {
+            let done = Done::default();
+            call(done.clone()).now_or_never();
+            pass(70).await;
+            done.0.notify_one();
+        };
     key_not_serialized in local(), (key = hydracache::Serialized(&filter)) => (key = filter.0)
         fn call(filter: Unwritable) -> u8 { filter.0 }
         async |_| call(Unwritable(1)).await;
@@ -141,6 +169,18 @@ cured_by_options! {
     inner_values in on_tier(InMemoryTier::new()), () => (independent, ttl = "1h")
         fn call() -> u8 { never_stored(); 1 }
         async |_| call().await;
+}
+
+pub(crate) async fn error_outside_an_arc(cured: bool) -> Runtime {
+    #[cached]
+    async fn shared() -> Result<u8, Arc<io::Error>> {
+        Ok(refuse().await?)
+    }
+    if cured {
+        rounds(local(), async |_| join_all((0..50).map(|_| tokio::spawn(shared()))).await).await
+    } else {
+        error_without_a_copy(false).await
+    }
 }
 
 pub(crate) async fn refused_insert(cured: bool) -> Runtime {

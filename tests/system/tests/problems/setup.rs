@@ -69,6 +69,27 @@ pub(crate) async fn constant_key(cured: bool) -> Runtime {
     Runtime::current()
 }
 
+pub(crate) async fn secret_outside_key(cured: bool) -> Runtime {
+    struct Password(&'static str);
+    fn digest(password: &Password) -> u64 {
+        static KEY: std::sync::LazyLock<std::hash::RandomState> = std::sync::LazyLock::new(Default::default);
+        std::hash::BuildHasher::hash_one(&*KEY, password.0)
+    }
+    #[cached(key = "{user}")]
+    fn planted_is_valid(user: &str, password: &Password) -> bool {
+        password.0 == user
+    }
+    #[cached(key = (user, digest(password)))]
+    fn is_valid(user: &str, password: &Password) -> bool {
+        password.0 == user
+    }
+
+    let call = if cured { is_valid } else { planted_is_valid };
+    assert!(call("ada", &Password("ada")));
+    assert_eq!(call("ada", &Password("wrong")), !cured);
+    Runtime::current()
+}
+
 pub(crate) async fn value_before_write(cured: bool) -> Runtime {
     #[cached]
     fn revision() -> u64 {

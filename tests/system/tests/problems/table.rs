@@ -54,6 +54,7 @@ rows! {
     UnreachedSummary, unreached_summary, OldValues, "`sales` with `sale:*`", setup::unreached_summary;
     TwoSpellings, two_spellings, OldValues, "`Tag::entity(\"shelf\", id)`", setup::two_spellings;
     ConstantKey, constant_key, OldValues, "`skip(..)`", setup::constant_key;
+    SecretOutsideKey, secret_outside_key, OldValues, "a keyed digest", setup::secret_outside_key;
     LiteralPlaceholder, literal_placeholder, OldValues, "`Tag::entity(", setup::literal_placeholder;
     LocalCache, local_cache, OldValues, "`.standalone()`", setup::local_cache;
     OpenTransaction, open_transaction, OldValues, "the function that commits", databases::open_transaction;
@@ -104,6 +105,9 @@ rows! {
     SeveralRows, several_rows, Loads, "`HashMap<K, Vec<V>>`", calls::several_rows;
     OversizedBatch, oversized_batch, Loads, "lower `batch`", calls::oversized_batch;
     WaitTimeout, wait_timeout, Loads, "`single_flight = false`", calls::waits_for_its_waiter;
+    UnsharedError, unshared_error, Loads, "in an `Arc`", calls::error_outside_an_arc;
+    UnsharedError, unshared_error, Loads, "`share_error`", calls::error_without_a_copy;
+    StoppedLoad, stopped_load, Loads, "`load_timeout`", calls::stopped_load;
     ExtraLoads, extra_loads, Loads, "raise `max_extra_loads`", calls::many_slow_loads;
     KeyNotSerialized, key_not_serialized, Loads, "from its fields", calls::key_not_serialized;
     SourceWithoutLag, source_without_lag, Loads, "`lag = \"2s\"`", calls::source_without_lag;

@@ -7,6 +7,7 @@ import { count, duration, plural, time } from '../format.js';
 
 export const activity = {
   title: () => 'Activity',
+  readsEachCache: true,
   reads: ({ root }) => root.caches.map((cache) => `caches/${encodeURIComponent(cache)}/diagnostics`),
   render({ data, root, ui }) {
     const inFlight = root.caches.flatMap((cache) => data[`caches/${encodeURIComponent(cache)}/diagnostics`].in_flight);

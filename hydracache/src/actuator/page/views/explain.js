@@ -6,6 +6,7 @@ import { ago, bytes, duration, plural, spell, time } from '../format.js';
 
 export const explain = {
   title: ({ argument }) => argument || 'Explain a key',
+  readsEachCache: true,
   reads: ({ argument, root }) =>
     root.caches.map((cache) =>
       argument ? `caches/${encodeURIComponent(cache)}/explain?key=${encodeURIComponent(argument)}` : `caches/${encodeURIComponent(cache)}/diagnostics`,

@@ -7,11 +7,20 @@ import { bytes, count, duration, fill, percent, rate } from '../format.js';
 
 export const memory = {
   title: () => 'Memory',
+  readsEachCache: true,
   reads: ({ root }) => root.caches.map((cache) => `caches/${encodeURIComponent(cache)}/diagnostics`),
   render({ data, root }) {
-    return root.caches.map((cache) => ofCache(data[`caches/${encodeURIComponent(cache)}/diagnostics`], root.caches.length > 1));
+    const shown = root.caches.map((cache) => ofCache(data[`caches/${encodeURIComponent(cache)}/diagnostics`], root.caches.length > 1));
+    return [root.omitted_caches && omitted(root.omitted_caches), shown];
   },
 };
+
+const omitted = (caches) =>
+  h(
+    'p',
+    { class: 'quiet' },
+    prose(`Caches that neither this page nor the metrics show: ${count(caches)}. Mark short-lived ones \`standalone()\` to make room.`),
+  );
 
 const ofCache = (cache, named) => [
   named && h('h1', { class: 'title' }, cache.name),

@@ -1,5 +1,6 @@
 //! The live page in a browser, for states that no example has. `examples/tests/page` has the other tests.
 
+mod changing_caches;
 #[cfg(feature = "cluster")]
 mod cluster;
 mod memoized;

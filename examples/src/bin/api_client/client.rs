@@ -1,0 +1,108 @@
+//! A client whose cache is a field: its reads, its writes and its token.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
+
+use hydracache::nested::untracked;
+use hydracache::prelude::*;
+use reqwest::{RequestBuilder, Response, StatusCode};
+use serde::{Deserialize, Serialize};
+
+use crate::limit::Limit;
+
+pub struct Config {
+    pub url: String,
+    pub client_id: String,
+    pub secret: String,
+    pub cache_size: u64,
+    pub ttl: Duration,
+}
+
+#[derive(Clone, PartialEq, Serialize, Deserialize)]
+pub struct User {
+    pub name: String,
+}
+
+#[derive(Clone, Deserialize)]
+struct Token {
+    access_token: String,
+    expires_in: u64,
+    /// Identifies the token in a tag, which must not contain a secret.
+    #[serde(skip)]
+    number: u64,
+}
+
+pub struct Client {
+    pub cache: HydraCache,
+    pub config: Config,
+    pub http: reqwest::Client,
+    pub limit: Limit,
+    logins: AtomicU64,
+}
+
+impl Client {
+    pub fn new(config: Config, http: reqwest::Client) -> Self {
+        let cache = HydraCache::local().name("users-api").max_capacity(config.cache_size).build();
+        Self { cache, config, http, limit: Limit::new(4), logins: AtomicU64::new(0) }
+    }
+}
+
+#[cached_impl(cache = self.cache, receiver = (&self.config.url, &self.config.client_id))]
+impl Client {
+    #[cached(ttl = self.config.ttl, none = "1m", stale_on_error = "1h", stale_if = |error| is_outage(error))]
+    pub async fn user(&self, id: u64) -> Result<Option<User>, Error> {
+        let response = self.authorized(|| self.http.get(self.url(&format!("users/{id}")))).await?;
+        if response.status() == StatusCode::NOT_FOUND {
+            return Ok(None);
+        }
+        Ok(Some(response.error_for_status()?.json().await?))
+    }
+
+    #[invalidates(Self::user(self, id))]
+    pub async fn rename(&self, id: u64, name: &str) -> Result<(), Error> {
+        let request = || self.http.put(self.url(&format!("users/{id}"))).json(name);
+        self.authorized(request).await?.error_for_status()?;
+        Ok(())
+    }
+}
+
+pub type Error = Arc<reqwest::Error>;
+
+fn is_outage(error: &Error) -> bool {
+    error.status().is_none_or(|status| status.is_server_error() || status == StatusCode::TOO_MANY_REQUESTS)
+}
+
+#[cached_impl(cache = self.cache, receiver = (&self.config.url, &self.config.client_id))]
+impl Client {
+    #[cached(
+        ttl = |token| Duration::from_secs(token.expires_in) * 9 / 10,
+        tags = ["token:{result.number}"],
+        memory_only,
+        audit = false
+    )]
+    async fn login(&self) -> Result<Token, Error> {
+        let request =
+            self.http.post(self.url("token")).basic_auth(&self.config.client_id, Some(&self.config.secret));
+        let token: Token = self.limit.send(request).await?.error_for_status()?.json().await?;
+        Ok(Token { number: self.logins.fetch_add(1, Ordering::Relaxed), ..token })
+    }
+
+    #[invalidates(tags = ["token:{token.number}"], cache = self.cache)]
+    async fn reject(&self, token: &Token) {}
+
+    pub async fn authorized(&self, request: impl Fn() -> RequestBuilder) -> Result<Response, Error> {
+        let token = untracked(self.login()).await?;
+        let response = self.limit.send(request().bearer_auth(&token.access_token)).await?;
+        if response.status() != StatusCode::UNAUTHORIZED {
+            return Ok(response);
+        }
+        self.reject(&token).await;
+        let token = untracked(self.login()).await?;
+        self.limit.send(request().bearer_auth(&token.access_token)).await
+    }
+
+    pub fn url(&self, path: &str) -> String {
+        format!("{}/{path}", self.config.url)
+    }
+}

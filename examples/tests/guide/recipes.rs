@@ -1,0 +1,188 @@
+//! The recipes of the reference, in simulated time.
+
+use std::sync::Arc;
+use std::sync::atomic::AtomicU64;
+use std::sync::atomic::Ordering::SeqCst;
+use std::time::Duration;
+
+use futures_util::future::try_join_all;
+use hydracache::nested::untracked_sync;
+use hydracache::prelude::*;
+use hydracache::testing::ManualClock;
+use tokio::sync::Mutex;
+use tokio::time::{Instant, sleep, timeout};
+
+type Error = Arc<std::io::Error>;
+type PullError = LoadError;
+
+const SECOND: Duration = Duration::from_secs(1);
+
+#[test]
+fn the_code_of_the_page_is_tested_here() {
+    super::assert_contains_blocks(
+        include_str!("recipes.rs"),
+        include_str!("../../../docs/reference/recipes.md"),
+    );
+}
+
+/// Runs a test with a cache whose clock follows the paused time of tokio, in steps of a tenth of a second.
+fn simulate(test: impl Future<Output = ()>) {
+    let clock = ManualClock::new();
+    let runtime = Runtime::builder().cache(HydraCache::local().clock(clock.clone())).build().unwrap();
+    let _scope = runtime.enter();
+    let tokio =
+        tokio::runtime::Builder::new_current_thread().enable_time().start_paused(true).build().unwrap();
+    tokio.spawn(async move {
+        loop {
+            sleep(SECOND / 10).await;
+            clock.advance(SECOND / 10);
+        }
+    });
+    tokio.block_on(test);
+}
+
+struct Tokens {
+    access: String,
+    refresh: String,
+}
+
+static EXCHANGES: AtomicU64 = AtomicU64::new(0);
+
+/// Accepts only the latest refresh token, and only once.
+async fn exchange(refresh_token: &str) -> Result<Tokens, Error> {
+    let number = EXCHANGES.fetch_add(1, SeqCst);
+    assert_eq!(refresh_token.len() as u64, number, "a token was used twice or lost");
+    sleep(70 * SECOND).await;
+    Ok(Tokens { access: number.to_string(), refresh: format!("{refresh_token}x") })
+}
+
+static REFRESH_TOKEN: Mutex<String> = Mutex::const_new(String::new());
+
+#[cached(ttl = "50m", hedge = false, audit = false, memory_only)]
+async fn access_token() -> Result<String, Error> {
+    let task = tokio::spawn(async {
+        let mut refresh_token = REFRESH_TOKEN.lock().await;
+        let tokens = exchange(&refresh_token).await?;
+        *refresh_token = tokens.refresh;
+        Ok(tokens.access)
+    });
+    task.await.expect("the exchange does not panic")
+}
+
+#[test]
+fn no_refresh_token_is_sent_twice_or_lost() {
+    simulate(async {
+        timeout(SECOND, access_token()).await.unwrap_err();
+        let overtake = async {
+            sleep(80 * SECOND).await;
+            access_token::invalidate().fire();
+        };
+        let (tokens, ()) = tokio::join!(try_join_all((0..20).map(|_| access_token())), overtake);
+        tokens.unwrap();
+        assert_eq!(REFRESH_TOKEN.lock().await.len() as u64, EXCHANGES.load(SeqCst));
+    });
+}
+
+#[derive(Clone)]
+struct Page {
+    max_age: Duration,
+    no_store: bool,
+}
+
+static REQUESTS: AtomicU64 = AtomicU64::new(0);
+static DOWNLOADS: AtomicU64 = AtomicU64::new(0);
+
+async fn conditional_get(url: &str, known: Option<Page>) -> Result<Page, Error> {
+    REQUESTS.fetch_add(1, SeqCst);
+    DOWNLOADS.fetch_add(known.is_none().into(), SeqCst);
+    let max_age = if url == "/max-age=0" { Duration::ZERO } else { 55 * SECOND };
+    Ok(Page { max_age, no_store: url == "/no-store" })
+}
+
+/// Only a store, which `page` fills.
+#[cached(idle = "1d")]
+fn previous(url: &str) -> Option<Page> {
+    None
+}
+
+#[cached(ttl = |page| page.max_age, unless = |page| page.no_store || page.max_age.is_zero())]
+async fn page(url: &str) -> Result<Page, Error> {
+    let known = untracked_sync(|| previous::peek(url).flatten());
+    let page = conditional_get(url, known).await?;
+    previous::put(url, if page.no_store { None } else { Some(page.clone()) }).fire();
+    Ok(page)
+}
+
+#[test]
+fn an_expired_page_is_revalidated() {
+    simulate(async {
+        for (url, expected) in [("/max-age=55", (5, 1)), ("/max-age=0", (30, 1)), ("/no-store", (30, 30))] {
+            for _ in 0..30 {
+                page(url).await.unwrap();
+                sleep(10 * SECOND).await;
+            }
+            assert_eq!((REQUESTS.swap(0, SeqCst), DOWNLOADS.swap(0, SeqCst)), expected, "{url}");
+        }
+        assert_eq!(Runtime::current().problems(), [""; 0]);
+    });
+}
+
+async fn run_pull(_image: &str) -> Result<(), PullError> {
+    sleep(100 * SECOND).await;
+    Ok(())
+}
+
+#[cached(ttl = |took| *took + Duration::from_secs(5), hedge = false, adopt = "clone", load_timeout = "1h")]
+async fn pull(image: &str) -> Result<Duration, PullError> {
+    let began = Instant::now();
+    run_pull(image).await?;
+    Ok(began.elapsed())
+}
+
+#[test]
+fn a_slow_command_runs_once_and_is_reused_after_its_end() {
+    simulate(async {
+        timeout(SECOND / 2, pull("debian")).await.unwrap_err();
+        try_join_all((0..20).map(|_| pull("debian"))).await.unwrap();
+        assert_eq!(pull::stats().loads, 1);
+        sleep(4 * SECOND).await;
+        assert!(pull::peek("debian").is_some());
+        sleep(2 * SECOND).await;
+        assert!(pull::peek("debian").is_none());
+    });
+}
+
+/// Zero while the server is down.
+static VERSION: AtomicU64 = AtomicU64::new(1);
+
+async fn download_settings() -> Result<u64, Error> {
+    sleep(SECOND).await;
+    match VERSION.load(SeqCst) {
+        0 => Err(Arc::new(std::io::ErrorKind::ConnectionRefused.into())),
+        version => Ok(version),
+    }
+}
+
+#[cached(ttl = "60s", refresh_ahead = "20%", stale_while_revalidate = "365d", max_capacity = 1)]
+async fn settings() -> Result<u64, Error> {
+    download_settings().await
+}
+
+async fn keep_warm() {
+    loop {
+        let _ = settings().await;
+        sleep(Duration::from_secs(5)).await;
+    }
+}
+
+#[test]
+fn a_warm_value_never_makes_a_caller_wait() {
+    simulate(async {
+        tokio::spawn(keep_warm());
+        for (version, expected) in [(2, 2), (0, 2), (0, 2), (3, 3)] {
+            VERSION.store(version, SeqCst);
+            sleep(97 * SECOND).await;
+            assert_eq!(timeout(Duration::ZERO, settings()).await.unwrap().unwrap(), expected);
+        }
+    });
+}

@@ -1,0 +1,108 @@
+//! Slow failures, and the reports about errors and loads that nobody gets.
+
+use hydracache::{LoadError, Runtime, cached};
+use tokio::time::{sleep, timeout};
+
+use super::{HANGS, Source, at_once, seconds, simulate, start};
+use crate::support::Down;
+
+#[cached(skip(source), ttl = "30s", errors = "5s", tags = ["pulls"])]
+async fn pull(source: Source) -> Result<u64, Down> {
+    source.load().await
+}
+
+#[cached(skip(source))]
+async fn unshared(source: Source) -> std::io::Result<u64> {
+    source.load().await.map_err(|Down| std::io::Error::other("429"))
+}
+
+#[cached(skip(source), ttl = "10s", stale_while_revalidate = "1h", load_timeout = "2s")]
+async fn keys(source: Source) -> Result<u64, LoadError> {
+    Ok(source.load().await.unwrap())
+}
+
+fn problems() -> String {
+    Runtime::current().problems().concat()
+}
+
+#[test]
+fn the_time_of_an_error_counts_from_the_failure() {
+    simulate(async || {
+        let source = Source::new(&[(29, Err(Down))]);
+        for (pause, loads) in [(0, 1), (4, 1), (1, 2)] {
+            sleep(seconds(pause)).await;
+            assert_eq!((pull(source.clone()).await, source.loads()), (Err(Down), loads));
+        }
+    });
+}
+
+#[test]
+fn the_time_of_a_value_counts_from_the_start_of_its_load() {
+    simulate(async || {
+        pull(Source::new(&[(20, Ok(7))])).await.unwrap();
+        sleep(seconds(10)).await;
+        assert_eq!(pull::peek(), None);
+    });
+}
+
+#[test]
+fn a_write_during_a_slow_failure_keeps_it_from_being_cached() {
+    let writes: [fn(); 2] =
+        [|| Runtime::current().default_cache().invalidate_tag("pulls").fire(), || pull::put(7).fire()];
+    for write in writes {
+        simulate(async || {
+            let source = Source::new(&[(20, Err(Down)), (0, Ok(7))]);
+            let slow = start(pull(source.clone())).await;
+            write();
+            assert_eq!((slow.await.unwrap(), pull(source).await), (Err(Down), Ok(7)));
+        });
+    }
+}
+
+#[test]
+fn an_error_without_clone_is_reported_only_if_it_multiplies_many_loads() {
+    let outage = [(1, Err(Down))];
+    let one_failure = [(1, Err(Down)), (1, Ok(7))];
+    for (callers, script, is_reported) in
+        [(200, &outage[..], true), (20, &outage[..], false), (200, &one_failure[..], false)]
+    {
+        simulate(async || {
+            let source = Source::new(script);
+            at_once(callers, || unshared(source.clone())).await;
+            assert_eq!(problems().contains("`share_error`"), is_reported, "{callers}: {}", problems());
+        });
+    }
+}
+
+#[test]
+fn an_adopted_load_that_is_stopped_is_reported_unless_another_has_replaced_it() {
+    #[cached(skip(source))]
+    async fn download(source: Source) -> Result<u64, Down> {
+        source.load().await
+    }
+    for is_replaced in [false, true] {
+        simulate(async || {
+            let source = Source::new(&[(HANGS, Ok(0)), (0, Ok(7))]);
+            timeout(seconds(1), download(source.clone())).await.unwrap_err();
+            if is_replaced {
+                download(source).await.unwrap();
+            }
+            sleep(seconds(70)).await;
+            assert_eq!(problems().contains("without a caller took longer than 60s"), !is_replaced);
+        });
+    }
+}
+
+#[test]
+fn a_refresh_is_reported_only_if_it_keeps_timing_out() {
+    for (later, is_reported) in [(5, true), (0, false)] {
+        simulate(async || {
+            let source = Source::new(&[(0, Ok(7)), (5, Ok(7)), (later, Ok(7))]);
+            for _ in 0..30 {
+                keys(source.clone()).await.unwrap();
+                sleep(seconds(1)).await;
+            }
+            assert_eq!(problems().contains("a refresh that keeps failing"), is_reported, "{}", problems());
+        });
+    }
+}
