@@ -55,7 +55,6 @@ impl Target {
         let given = arguments.len();
         let runtime = syn::Ident::new("__hydracache", span);
         quote_spanned! {span=> ({
-            #[allow(unused_imports, reason = "the handle may have the function itself")]
             use #runtime::WithoutInstance as _;
             #handle __given::<#kind, #given>()
         }).#function(#(#arguments),*) }
