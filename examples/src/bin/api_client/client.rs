@@ -4,20 +4,12 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use hydracache::nested::untracked;
 use hydracache::prelude::*;
+use hydracache::untracked;
 use reqwest::{RequestBuilder, Response, StatusCode};
 use serde::{Deserialize, Serialize};
 
 use crate::limit::Limit;
-
-pub struct Config {
-    pub url: String,
-    pub client_id: String,
-    pub secret: String,
-    pub cache_size: u64,
-    pub ttl: Duration,
-}
 
 #[derive(Clone, PartialEq, Serialize, Deserialize)]
 pub struct User {
@@ -28,9 +20,17 @@ pub struct User {
 struct Token {
     access_token: String,
     expires_in: u64,
-    /// Identifies the token in a tag, which must not contain a secret.
+    /// Counts our logins. It identifies the token in a tag, which must not contain a secret.
     #[serde(skip)]
     number: u64,
+}
+
+pub struct Config {
+    pub url: String,
+    pub client_id: String,
+    pub secret: String,
+    pub cache_size: u64,
+    pub ttl: Duration,
 }
 
 pub struct Client {
@@ -50,7 +50,13 @@ impl Client {
 
 #[cached_impl(cache = self.cache, receiver = (&self.config.url, &self.config.client_id))]
 impl Client {
-    #[cached(ttl = self.config.ttl, none = "1m", stale_on_error = "1h", stale_if = |error| is_outage(error))]
+    #[cached(
+        ttl = self.config.ttl,
+        none = "1m",
+        errors = "1s",
+        stale_on_error = "1h",
+        stale_if = |error| is_outage(error)
+    )]
     pub async fn user(&self, id: u64) -> Result<Option<User>, Error> {
         let response = self.authorized(|| self.http.get(self.url(&format!("users/{id}")))).await?;
         if response.status() == StatusCode::NOT_FOUND {
@@ -89,7 +95,7 @@ impl Client {
     }
 
     #[invalidates(tags = ["token:{token.number}"], cache = self.cache)]
-    async fn reject(&self, token: &Token) {}
+    async fn reject(&self, token: &Token) {} // The attribute does all the work.
 
     pub async fn authorized(&self, request: impl Fn() -> RequestBuilder) -> Result<Response, Error> {
         let token = untracked(self.login()).await?;

@@ -37,7 +37,7 @@ async fn main() -> Outcome<()> {
     println!("{:<52}{:>8}{:>7}", "requests that the server gets", "uncached", "cached");
     compare("1,000 concurrent reads of 10 users", "users", popular_users).await?;
     compare("100 reads of a missing user", "users", missing_user).await?;
-    compare("100 reads during an outage", "users", outage).await?;
+    compare("100 reads of an expired user during an outage", "users", outage).await?;
     compare("100 reads after a 429 with Retry-After", "users", too_many_requests).await?;
     compare("logins for 100 reads after the token has expired", "token", expired_token).await?;
     compare("600 unknown key ids in a minute", "jwks", unknown_key_ids).await?;
