@@ -33,30 +33,6 @@ impl HydraCache {
         self.events(Filter::all())
     }
 
-    /// Subscribes to changes: stored, refreshed, removed, expired, evicted and invalidated.
-    pub fn subscribe_mutations(&self) -> CacheEvents {
-        self.events(Filter::mutations())
-    }
-
-    /// Subscribes to reads and loads. Requires
-    /// [`enable_access_events`](crate::LocalBuilder::enable_access_events).
-    pub fn subscribe_access(&self) -> CacheEvents {
-        self.events(Filter::access())
-    }
-
-    /// Subscribes to the events of one key, including invalidations of a matching namespace or prefix, and
-    /// flushes.
-    ///
-    /// Invalidations of tags are not included, because the cache has no index from tags to keys.
-    pub fn subscribe_key(&self, key: impl AsRef<str>) -> CacheEvents {
-        self.events(Filter::all().key(key.as_ref()))
-    }
-
-    /// Subscribes to the events of entries with this tag, including invalidations of the tag, and flushes.
-    pub fn subscribe_tag(&self, tag: impl AsRef<str>) -> CacheEvents {
-        self.events(Filter::all().tag(tag.as_ref()))
-    }
-
     /// Calls `listener` for each change, on its own thread, until the handle is dropped.
     ///
     /// ```
@@ -79,12 +55,6 @@ impl HydraCache {
     #[doc(alias = "eviction_listener")]
     pub fn on_mutation(&self, listener: impl FnMut(&CacheEvent) + Send + 'static) -> ListenerHandle {
         self.engine.listen(Filter::mutations(), listener)
-    }
-
-    /// As [`on_mutation`](Self::on_mutation), for reads and loads. Requires
-    /// [`enable_access_events`](crate::LocalBuilder::enable_access_events).
-    pub fn on_access(&self, listener: impl FnMut(&CacheEvent) + Send + 'static) -> ListenerHandle {
-        self.engine.listen(Filter::access(), listener)
     }
 
     /// Calls `listener` for every event, on its own thread, until the handle is dropped.

@@ -8,38 +8,6 @@ use crate::key::{KeyBuf, whole_segments};
 
 /// # Invalidate
 impl HydraCache {
-    /// Removes a key. Returns `true` if it held a value that a read would have returned.
-    ///
-    /// After a write, prefer `#[invalidates]`: this call never runs if the caller
-    /// [gives up before it](WriteReceipt#cancellation).
-    ///
-    /// ```
-    /// # use hydracache_runtime::{CacheOptions, HydraCache};
-    /// # #[tokio::main(flavor = "current_thread")]
-    /// # async fn main() -> hydracache_runtime::CacheResult<()> {
-    /// let cache = HydraCache::local().build();
-    /// cache.put("visits", 3_u64, CacheOptions::new()).await?;
-    /// assert!(cache.remove("visits").await?);
-    /// assert!(!cache.remove("visits").await?, "it is already gone");
-    /// # Ok(())
-    /// # }
-    /// ```
-    #[track_caller]
-    #[doc(alias = "delete")]
-    pub fn remove(&self, key: impl AsRef<str>) -> WriteReceipt<bool> {
-        self.ops().remove(key.as_ref().into(), Initiator::here())
-    }
-
-    /// Same as [`remove`](Self::remove).
-    ///
-    /// After a write, prefer `#[invalidates]`: this call never runs if the caller
-    /// [gives up before it](WriteReceipt#cancellation).
-    #[track_caller]
-    #[doc(alias = "invalidate", alias = "evict")]
-    pub fn invalidate_key(&self, key: impl AsRef<str>) -> WriteReceipt<bool> {
-        self.remove(key)
-    }
-
     /// Expires a key now. Returns `true` if the key held a value that a read would have returned.
     ///
     /// Reads find nothing, and the next load runs. Unlike after [`remove`](Self::remove), calls with a stale
@@ -47,36 +15,6 @@ impl HydraCache {
     #[track_caller]
     pub fn expire_key(&self, key: impl AsRef<str>) -> WriteReceipt<bool> {
         self.ops().expire(key.as_ref().into(), Initiator::here())
-    }
-
-    /// Invalidates every entry with this tag, in constant time. That includes the queries of each `DbCache`
-    /// on this cache.
-    ///
-    /// Running loads with this tag will not be stored. The memory of the entries is freed later in the
-    /// background.
-    ///
-    /// If a part of the tag is a string that may contain `:` or `%`, create the tag with
-    /// [`Tag::entity`](crate::Tag::entity). An attribute with `tags = ["user:{name}"]` escapes these
-    /// characters in the name, and `format!` does not.
-    ///
-    /// ```
-    /// # async fn example() -> hydracache_runtime::CacheResult<()> {
-    /// # use hydracache_runtime::{HydraCache, Tag};
-    /// # let cache = HydraCache::local().build();
-    /// let name = "ada:admin";
-    /// cache.invalidate_tag(Tag::entity("user", name)).await?;
-    /// # Ok(())
-    /// # }
-    /// ```
-    ///
-    /// Fails with [`TagTooLong`](crate::ErrorKind::TagTooLong) if the tag is too long.
-    ///
-    /// After a write, prefer `#[invalidates]`: this call never runs if the caller
-    /// [gives up before it](WriteReceipt#cancellation).
-    #[track_caller]
-    #[doc(alias = "invalidate_entries_if")]
-    pub fn invalidate_tag(&self, tag: impl AsRef<str>) -> WriteReceipt {
-        self.invalidate_tags([tag.as_ref()])
     }
 
     /// Invalidates every entry with at least one of `tags`.
@@ -124,12 +62,5 @@ impl HydraCache {
         let prefix = whole_segments(prefix);
         let remove = || Ok(self.engine.invalidate_prefix(prefix, by));
         self.engine.write(WriteKind::SourceChanged, remove, || CacheInvalidation::Prefix(prefix.to_owned()))
-    }
-
-    /// Invalidates every entry, in constant time. The memory is freed later in the background.
-    #[track_caller]
-    #[doc(alias = "clear", alias = "invalidate_all")]
-    pub fn flush(&self) -> WriteReceipt {
-        self.engine.invalidate_and_publish(&CacheInvalidation::Flush, Initiator::here())
     }
 }

@@ -13,38 +13,6 @@ use crate::entry::value::{CacheValue, ValueFormat};
 
 /// # Read
 impl HydraCache {
-    /// Returns a clone of the value. `None` if the key is missing, expired or invalidated.
-    ///
-    /// Never loads. Waits only for a [second tier](crate::LocalBuilder::tier), if the value is not in memory.
-    ///
-    /// ```
-    /// # use hydracache_runtime::{CacheOptions, HydraCache};
-    /// # #[tokio::main(flavor = "current_thread")]
-    /// # async fn main() -> hydracache_runtime::CacheResult<()> {
-    /// let cache = HydraCache::local().build();
-    /// cache.put("visits", 3_u64, CacheOptions::new()).await?;
-    /// assert_eq!(cache.get::<u64>("visits").await?, Some(3));
-    /// assert_eq!(cache.get::<u64>("orders").await?, None);
-    /// # Ok(())
-    /// # }
-    /// ```
-    ///
-    /// # Errors
-    ///
-    /// [`TypeMismatch`](crate::ErrorKind::TypeMismatch) if the key holds a value of another type.
-    /// [`KeyTooLong`](crate::ErrorKind::KeyTooLong).
-    pub async fn get<T: CacheValue>(&self, key: impl AsRef<str>) -> CacheResult<Option<T>> {
-        let ops = self.ops();
-        let format = ValueFormat::shared();
-        if let Some(value) = ops.in_hot_cache(key.as_ref(), &format) {
-            return Ok(Some(value));
-        }
-        match ops.get_in_store(key.as_ref(), &format, |_, value: &T| value.clone())? {
-            Some(value) => Ok(Some(value)),
-            None => Ok(ops.get_from_tier(key.as_ref(), &format).await?.map(|found| found.value)),
-        }
-    }
-
     /// Returns the cached values of `keys`. Keys without a value are not in the result. Each distinct key
     /// counts as one hit or miss.
     ///

@@ -19,44 +19,6 @@ use crate::invalidation::receipt::WriteReceipt;
 /// | [`fill_token`](Self::fill_token), then [`fill`](Self::fill) | a value that you read from the source yourself. Take the token before you read. If the key is invalidated in between, `fill` stores nothing. |
 /// | [`write_intent`](Self::write_intent), then its [`put`](WriteIntent::put) | a value that you write to the source. Take the intent before you write. If the key changes in between, `put` removes the entry instead. |
 impl HydraCache {
-    /// Stores a value. Loads of the key that are still running will not overwrite it.
-    ///
-    /// Use it for a value that is current now. For a value that was read from the source earlier, use
-    /// [`fill_token`](Self::fill_token) and [`fill`](Self::fill).
-    ///
-    /// Other caches on the invalidation bus are not informed. Use [`write_intent`](Self::write_intent) for
-    /// that. With a [second tier](crate::LocalBuilder::tier) they are, and can read the new value there. It
-    /// counts as written when the awaited receipt returns.
-    ///
-    /// ```
-    /// # use hydracache_runtime::{CacheOptions, HydraCache};
-    /// # #[tokio::main(flavor = "current_thread")]
-    /// # async fn main() -> hydracache_runtime::CacheResult<()> {
-    /// use std::time::Duration;
-    ///
-    /// let cache = HydraCache::local().build();
-    /// let options = CacheOptions::new().ttl(Duration::from_secs(60)).tag("user:42");
-    /// cache.put("name:42", "Ada".to_owned(), options).await?;
-    /// assert_eq!(cache.get::<String>("name:42").await?.as_deref(), Some("Ada"));
-    /// # Ok(())
-    /// # }
-    /// ```
-    ///
-    /// # Errors
-    ///
-    /// Invalid options, [`KeyTooLong`](crate::ErrorKind::KeyTooLong), or
-    /// [`TooLarge`](crate::ErrorKind::TooLarge) in a cache bounded in bytes. After an error the key is
-    /// removed, because the previous value is outdated.
-    #[doc(alias = "insert", alias = "set")]
-    pub fn put<T: Serialize + Clone + Send + Sync + 'static>(
-        &self,
-        key: impl AsRef<str>,
-        value: T,
-        options: CacheOptions,
-    ) -> WriteReceipt {
-        self.ops().put(key.as_ref(), value, &ValueFormat::write_only(), &options)
-    }
-
     /// Stores bytes that [`get_encoded`](Self::get_encoded) has returned, from this cache or another one.
     ///
     /// The first typed read decodes them. If they are not a value of the requested type, that read is a miss.

@@ -12,31 +12,8 @@ use crate::cache::key_ops::view;
 use crate::entry::options::{CacheOptions, RefreshOptions};
 use crate::entry::value::MemoryValue;
 
+/// # Load on a miss
 impl<T: MemoryValue> TypedCache<T> {
-    /// As [`HydraCache::get_or_load`](crate::HydraCache::get_or_load).
-    ///
-    /// # Errors
-    ///
-    /// As [`HydraCache::get_or_load`](crate::HydraCache::get_or_load).
-    #[doc(alias = "try_get_with")]
-    pub async fn get_or_load<E, F, Fut>(
-        &self,
-        key: impl AsRef<str>,
-        options: CacheOptions,
-        loader: F,
-    ) -> CacheResult<T>
-    where
-        E: Into<Box<dyn std::error::Error + Send + Sync>>,
-        F: FnOnce() -> Fut,
-        Fut: Future<Output = Result<T, E>> + MaybeSend + 'static,
-    {
-        if let Some(value) = view::in_hot_cache::<T, _>(self, key.as_ref()) {
-            return Ok(value);
-        }
-        let started = view::start(self, key.as_ref(), &LoadRequest::new(&options))?;
-        started.or_load(loader).await
-    }
-
     /// See [`HydraCache::get_or_load_with`](crate::HydraCache::get_or_load_with).
     pub async fn get_or_load_with<E, F, Fut>(
         &self,
@@ -58,25 +35,6 @@ impl<T: MemoryValue> TypedCache<T> {
         }
         let started = view::start(self, key.as_ref(), &LoadRequest::new(&options()))?;
         started.or_load(loader).await
-    }
-
-    /// Same as [`get_or_load`](Self::get_or_load).
-    ///
-    /// # Errors
-    ///
-    /// As [`HydraCache::get_or_load`](crate::HydraCache::get_or_load).
-    pub async fn try_get_or_insert_with<E, F, Fut>(
-        &self,
-        key: impl AsRef<str>,
-        options: CacheOptions,
-        loader: F,
-    ) -> CacheResult<T>
-    where
-        E: Into<Box<dyn std::error::Error + Send + Sync>>,
-        F: FnOnce() -> Fut,
-        Fut: Future<Output = Result<T, E>> + MaybeSend + 'static,
-    {
-        self.get_or_load(key, options, loader).await
     }
 
     /// As [`HydraCache::get_or_insert_with`](crate::HydraCache::get_or_insert_with).
