@@ -222,7 +222,7 @@ fn wrong_save(row: &mut Note) {
     update(row);
 }
 
-#[cache_put(note(row.id) = row)]
+#[cache_put(note(row.id) = Note { id: 0, ..row })]
 fn wrong_mut_value(mut row: Note) {
     update(&mut row);
 }
@@ -260,9 +260,9 @@ fn save_and_return(row: &mut Note) -> Note {
     *row
 }
 
-#[cache_put(note(row.id) = row)]
-fn save_on(statements: &mut u8, row: &Note) {
-    *statements += 1;
+#[cache_put(note(row.id) = Note { revision: row.revision, ..*row })]
+fn save_on(revision: &mut u8, row: &Note) {
+    *revision += 1;
     TABLE.set(*row);
 }
 

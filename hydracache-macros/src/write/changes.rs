@@ -41,13 +41,14 @@ impl Changes {
 
     /// The first argument in the `value` of a `#[cache_put]` that the body may change.
     pub(super) fn argument_in(&self, value: &Expr) -> Option<&str> {
-        let value = value.to_token_stream();
-        self.arguments.iter().find(|name| mentions(&value, name)).map(String::as_str)
+        let value = spelled(value);
+        self.arguments.iter().find(|name| has_place(&value, name)).map(String::as_str)
     }
 
-    /// Where the body assigns a field that a target uses. `target` is the text that the registry shows.
+    /// Where the body assigns a field that a target uses. `target` is its code, as text.
     pub(super) fn assignment_in(&self, target: &str) -> Option<Span> {
-        let target = target.replace(" . ", ".");
+        let outside_strings: Vec<_> = target.split('"').step_by(2).collect();
+        let target = outside_strings.join(" ").replace(" . ", ".");
         // Without such an argument, the body assigns the field of a local variable with the same name.
         if !self.arguments.iter().any(|name| has_place(&target, name)) {
             return None;
@@ -93,11 +94,14 @@ fn as_written(code: &impl ToTokens) -> String {
     spelled(code).replace("__self", "self")
 }
 
-/// Whether `text` has a place such as `row.id`, and not only `row.idle` or `other.row.id`.
+/// Whether `text` has a place such as `row.id`, and not only `row.idle`, `other.row.id` or the label `row:`.
 fn has_place(text: &str, place: &str) -> bool {
     let is_in_name = |c: char| c.is_alphanumeric() || c == '_';
     text.match_indices(place).any(|(at, _)| {
-        let continues_path = text[..at].ends_with(|c| is_in_name(c) || c == '.');
-        !continues_path && !text[at + place.len()..].starts_with(is_in_name)
+        let before = &text[..at];
+        let after = &text[at + place.len()..];
+        let is_field = before.ends_with('.') && !before.ends_with("..");
+        let is_label = after.trim_start().starts_with(": ");
+        !is_field && !is_label && !before.ends_with(is_in_name) && !after.starts_with(is_in_name)
     })
 }

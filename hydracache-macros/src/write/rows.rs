@@ -82,9 +82,9 @@ impl Rows {
         self.targets.iter().map(|target| self.with_loop(&target.shown()))
     }
 
-    /// Its tags in the same form.
-    pub(super) fn shown_tags(&self) -> impl Iterator<Item = String> {
-        self.tags.iter().map(|tag| self.with_loop(&tag.shown()))
+    /// The code of its tags in the same form.
+    pub(super) fn code_of_tags(&self) -> impl Iterator<Item = String> {
+        self.tags.iter().map(|tag| self.with_loop(&tag.code()))
     }
 
     fn with_loop(&self, shown: &str) -> String {

@@ -1,4 +1,5 @@
-//! Models of the default wait timeout: one waiter loads, and the others take an outcome that is recent enough.
+//! Models of the default wait timeout: one waiter loads, and the others take an outcome that is recent
+//! enough.
 
 use std::future::{Future, pending};
 use std::pin::Pin;

@@ -41,6 +41,11 @@ impl Leaflet {
     }
 }
 
+#[invalidates(tags = ["leaflet.idle:{leaflet.id}"])]
+fn with_a_column_in_the_tag(leaflet: &mut Leaflet) {
+    leaflet.idle = true;
+}
+
 #[invalidates(leaflet(row.id))]
 fn copy_of(row: &Leaflet) -> Leaflet {
     let mut row = row.clone();

@@ -1,7 +1,7 @@
 //! An API client with a token, and the requests that its server gets without and with the cache.
 //!
-//! `cargo run -p hydracache-examples --features http --bin api_client`. The guide's page on HTTP calls explains
-//! the client.
+//! `cargo run -p hydracache-examples --features http --bin api_client`. The guide's page on HTTP calls
+//! explains the client.
 
 #![allow(unreachable_pub, reason = "the guide shows these items as those of a library")]
 

@@ -94,6 +94,17 @@ fn an_adopted_load_that_is_stopped_is_reported_unless_another_has_replaced_it() 
 }
 
 #[test]
+fn a_load_timeout_is_reported_only_if_no_caller_gets_it() {
+    for (patience, is_reported) in [(1, true), (3, false)] {
+        simulate(async || {
+            let _ = timeout(seconds(patience), keys(Source::new(&[(10, Ok(7))]))).await;
+            sleep(seconds(5)).await;
+            assert_eq!(problems().contains("without a caller took longer than 2s"), is_reported);
+        });
+    }
+}
+
+#[test]
 fn a_refresh_is_reported_only_if_it_keeps_timing_out() {
     for (later, is_reported) in [(5, true), (0, false)] {
         simulate(async || {

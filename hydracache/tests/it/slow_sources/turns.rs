@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 use std::sync::{Arc, Weak};
 
-use hydracache::{Runtime, cached};
+use hydracache::{Runtime, cached, invalidates};
 use tokio::sync::Mutex;
 use tokio::time::{sleep, timeout};
 
@@ -96,7 +96,7 @@ fn a_put_serves_the_waiters_of_a_hung_load() {
             plain::put(7).fire();
         };
         let (ends, ()) = tokio::join!(at_once(20, || plain(source.clone())), put);
-        assert_eq!((source.loads(), &ends[19]), (1, &(30, Ok(7))));
+        assert_eq!((source.loads(), &ends[19]), (1, &(29, Ok(7))));
     });
 }
 
@@ -121,6 +121,28 @@ fn the_turn_of_a_load_that_panics_is_free_at_once() {
         start(panics_for_zero(source.clone())).await;
         start(panics_for_zero(source.clone())).await;
         assert_eq!(at_once(20, || panics_for_zero(source.clone())).await[19], (32, 7));
+    });
+}
+
+#[test]
+fn waiters_do_not_load_one_by_one_if_no_outcome_is_for_them() {
+    #[invalidates(tags = ["unrelated"])]
+    async fn write(source: Source) -> bool {
+        plain(source).await.is_err()
+    }
+    #[cached(skip(source), tags = ["unrelated"])]
+    async fn panics(source: Source) -> u64 {
+        source.load().await.unwrap()
+    }
+    let script = [(HANGS, Err(Down)), (2, Err(Down))];
+    simulate(async || {
+        let source = Source::new(&script);
+        start(plain(source.clone())).await;
+        assert_eq!(at_once(200, || write(source.clone())).await[199].0, 32);
+
+        let source = Source::new(&script);
+        start(panics(source.clone())).await;
+        assert!(at_once(40, || tokio::spawn(panics(source.clone()))).await[39].0 <= 37);
     });
 }
 

@@ -320,7 +320,7 @@ pub(crate) async fn many_slow_loads(cured: bool) -> Runtime {
 #[tokio::test]
 async fn a_problem_stays_with_its_tenant() {
     let tenants = [(); 2].map(|()| builder().build().unwrap());
-    tenants[0].scope(zero_ttl::before()).await;
+    tenants[0].scope(endless_ttl::before()).await;
     tenants[0].scope(crate::databases::write_in_a_transaction()).await;
     assert_eq!(tenants.map(|runtime| runtime.problems().len()), [2, 0]);
 }
