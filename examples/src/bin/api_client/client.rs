@@ -18,7 +18,8 @@ pub struct User {
 
 #[derive(Clone, Deserialize)]
 struct Token {
-    access_token: String,
+    #[serde(rename = "access_token")]
+    value: String,
     expires_in: u64,
     /// Counts our logins. It identifies the token in a tag, which must not contain a secret.
     #[serde(skip)]
@@ -55,7 +56,7 @@ impl Client {
         none = "1m",
         errors = "1s",
         stale_on_error = "1h",
-        stale_if = |error| is_outage(error)
+        stale_if = |error| is_outage(error.status())
     )]
     pub async fn user(&self, id: u64) -> Result<Option<User>, Error> {
         let response = self.authorized(|| self.http.get(self.url(&format!("users/{id}")))).await?;
@@ -75,8 +76,8 @@ impl Client {
 
 pub type Error = Arc<reqwest::Error>;
 
-fn is_outage(error: &Error) -> bool {
-    error.status().is_none_or(|status| status.is_server_error() || status == StatusCode::TOO_MANY_REQUESTS)
+fn is_outage(status: Option<StatusCode>) -> bool {
+    status.is_none_or(|status| status.is_server_error() || status == StatusCode::TOO_MANY_REQUESTS)
 }
 
 #[cached_impl(cache = self.cache, receiver = (&self.config.url, &self.config.client_id))]
@@ -99,13 +100,13 @@ impl Client {
 
     pub async fn authorized(&self, request: impl Fn() -> RequestBuilder) -> Result<Response, Error> {
         let token = untracked(self.login()).await?;
-        let response = self.limit.send(request().bearer_auth(&token.access_token)).await?;
+        let response = self.limit.send(request().bearer_auth(&token.value)).await?;
         if response.status() != StatusCode::UNAUTHORIZED {
             return Ok(response);
         }
         self.reject(&token).await;
         let token = untracked(self.login()).await?;
-        self.limit.send(request().bearer_auth(&token.access_token)).await
+        self.limit.send(request().bearer_auth(&token.value)).await
     }
 
     pub fn url(&self, path: &str) -> String {
