@@ -254,6 +254,11 @@ impl Save for Note {
     }
 }
 
+#[cache_put(of_a_source() = "order shipped".to_owned())]
+fn with_its_name_in_a_string(order: &mut Note) {
+    update(order);
+}
+
 #[cache_put(note(row.id))]
 fn save_and_return(row: &mut Note) -> Note {
     update(row);

@@ -41,8 +41,13 @@ impl Changes {
 
     /// The first argument in the `value` of a `#[cache_put]` that the body may change.
     pub(super) fn argument_in(&self, value: &Expr) -> Option<&str> {
-        let value = spelled(value);
-        self.arguments.iter().find(|name| has_place(&value, name)).map(String::as_str)
+        let tokens = value.to_token_stream();
+        let text = spelled(value);
+        // The tokens tell a name from a word in a string, and the text tells it from a field.
+        self.arguments
+            .iter()
+            .find(|name| mentions(&tokens, name) && has_place(&text, name))
+            .map(String::as_str)
     }
 
     /// Where the body assigns a field that a target uses. `target` is its code, as text.
@@ -101,7 +106,12 @@ fn has_place(text: &str, place: &str) -> bool {
         let before = &text[..at];
         let after = &text[at + place.len()..];
         let is_field = before.ends_with('.') && !before.ends_with("..");
-        let is_label = after.trim_start().starts_with(": ");
+        let is_label = !before.ends_with('{') && is_colon_and_space(after.trim_start());
         !is_field && !is_label && !before.ends_with(is_in_name) && !after.starts_with(is_in_name)
     })
+}
+
+/// A long expression is printed on several lines, so the space may be a line break.
+fn is_colon_and_space(text: &str) -> bool {
+    text.strip_prefix(':').is_some_and(|rest| rest.starts_with(char::is_whitespace))
 }

@@ -9,7 +9,8 @@
 //! since a load is younger than its parent, and new edges lower it. So a search skips all loads below the
 //! rank of its target, such as the thousands of members of a batch whose query makes the call.
 //!
-//! Limit: a load that waits for itself through a task that is not `tracked` waits until the wait timeout.
+//! Limit: a load that waits for itself through a task that is not `tracked` waits until the wait timeout, and
+//! then for its turn.
 
 use std::collections::HashSet;
 use std::sync::Weak;

@@ -63,9 +63,12 @@ fn a_write_during_a_slow_failure_keeps_it_from_being_cached() {
 fn an_error_without_clone_is_reported_only_if_it_multiplies_many_loads() {
     let outage = [(1, Err(Down))];
     let one_failure = [(1, Err(Down)), (1, Ok(7))];
-    for (callers, script, is_reported) in
-        [(200, &outage[..], true), (20, &outage[..], false), (200, &one_failure[..], false)]
-    {
+    for (callers, script, is_reported) in [
+        (200, &outage[..], true),
+        (20, &outage[..], false),
+        (200, &one_failure[..], false),
+        (200, &[(100, Err(Down))][..], true),
+    ] {
         simulate(async || {
             let source = Source::new(script);
             at_once(callers, || unshared(source.clone())).await;
@@ -102,6 +105,18 @@ fn a_load_timeout_is_reported_only_if_no_caller_gets_it() {
             assert_eq!(problems().contains("without a caller took longer than 2s"), is_reported);
         });
     }
+}
+
+#[test]
+fn a_load_timeout_that_ends_one_hung_load_is_not_reported() {
+    simulate(async || {
+        let source = Source::new(&[(0, Ok(7)), (HANGS, Ok(7))]);
+        keys(source.clone()).await.unwrap();
+        keys::invalidate().fire();
+        timeout(seconds(1), keys(source)).await.unwrap_err();
+        sleep(seconds(5)).await;
+        assert_eq!(problems(), "");
+    });
 }
 
 #[test]
