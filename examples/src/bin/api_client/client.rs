@@ -16,12 +16,14 @@ pub struct User {
     pub name: String,
 }
 
+static LOGINS: AtomicU64 = AtomicU64::new(0);
+
 #[derive(Clone, Deserialize)]
 struct Token {
     #[serde(rename = "access_token")]
     value: String,
     expires_in: u64,
-    /// Counts our logins. It identifies the token in a tag, which must not contain a secret.
+    /// From `LOGINS`. It identifies the token in a tag, which must not contain a secret.
     #[serde(skip)]
     number: u64,
 }
@@ -39,13 +41,12 @@ pub struct Client {
     pub config: Config,
     pub http: reqwest::Client,
     pub limit: Limit,
-    logins: AtomicU64,
 }
 
 impl Client {
     pub fn new(config: Config, http: reqwest::Client) -> Self {
         let cache = HydraCache::local().name("users-api").max_capacity(config.cache_size).build();
-        Self { cache, config, http, limit: Limit::new(4), logins: AtomicU64::new(0) }
+        Self { cache, config, http, limit: Limit::new(4) }
     }
 }
 
@@ -85,6 +86,7 @@ impl Client {
     #[cached(
         ttl = |token| Duration::from_secs(token.expires_in) * 9 / 10,
         tags = ["token:{result.number}"],
+        errors = "1s",
         memory_only,
         audit = false
     )]
@@ -92,7 +94,7 @@ impl Client {
         let request =
             self.http.post(self.url("token")).basic_auth(&self.config.client_id, Some(&self.config.secret));
         let token: Token = self.limit.send(request).await?.error_for_status()?.json().await?;
-        Ok(Token { number: self.logins.fetch_add(1, Ordering::Relaxed), ..token })
+        Ok(Token { number: LOGINS.fetch_add(1, Ordering::Relaxed), ..token })
     }
 
     #[invalidates(tags = ["token:{token.number}"], cache = self.cache)]
