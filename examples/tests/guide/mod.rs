@@ -10,6 +10,8 @@ mod computations;
 mod fix_mode;
 #[cfg(feature = "http")]
 mod http;
+#[cfg(feature = "actix")]
+mod own_threads;
 #[cfg(feature = "manual-clock")]
 mod recipes;
 #[cfg(feature = "redis")]

@@ -19,7 +19,7 @@ const TESTING: &str = include_str!("../../../docs/guide/testing.md");
 #[test]
 fn the_blocks_of_the_pages_make_up_the_program() {
     let [install, middleware, layer] = blocks(SEVERAL, "rust,ignore").try_into().unwrap();
-    let [check, audit] = blocks(TESTING, "rust,ignore").try_into().unwrap();
+    let [check, _server, audit] = blocks(TESTING, "rust,ignore").try_into().unwrap();
     let mut service = blocks(SERVICE, "rust,ignore");
     assert_eq!(service.pop(), Some(check));
     // Here, the service shares its package with other programs.

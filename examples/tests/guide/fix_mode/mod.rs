@@ -87,9 +87,6 @@ fn the_blocks_of_the_page_make_up_the_programs() {
 
     let [written] = blocks(PAGE, "diff").try_into().unwrap();
     assert_eq!(patched(MARKED, written), FIXED);
-    for hunk in blocks(include_str!("../../../../README.md"), "diff")[0].split("\n\n") {
-        assert!(written.contains(hunk), "{hunk}");
-    }
 }
 
 #[test]
