@@ -109,13 +109,16 @@ fn a_load_timeout_is_reported_only_if_no_caller_gets_it() {
 
 #[test]
 fn a_load_timeout_that_ends_one_hung_load_is_not_reported() {
+    #[cached(skip(source), load_timeout = "10s")]
+    async fn row(source: Source, id: u8) -> Result<u64, LoadError> {
+        Ok(source.load().await.unwrap())
+    }
     simulate(async || {
-        let source = Source::new(&[(0, Ok(7)), (HANGS, Ok(7))]);
-        keys(source.clone()).await.unwrap();
-        keys::invalidate().fire();
-        timeout(seconds(1), keys(source)).await.unwrap_err();
-        sleep(seconds(5)).await;
-        assert_eq!(problems(), "");
+        let source = Source::new(&[(1, Ok(7)), (HANGS, Ok(7))]);
+        row(source.clone(), 1).await.unwrap();
+        timeout(seconds(1), row(source, 2)).await.unwrap_err();
+        sleep(seconds(20)).await;
+        assert_eq!((row::stats().load_timeouts, problems().as_str()), (1, ""));
     });
 }
 

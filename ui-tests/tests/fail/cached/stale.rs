@@ -84,11 +84,11 @@ mod windows_without_ttl {
 }
 
 mod stale_on_error_is_an_expression {
-    use std::time::Duration;
-
     use hydracache::cached;
 
-    #[cached(ttl = "1m", stale_on_error = Duration::from_secs(60))]
+    const HOUR: std::time::Duration = std::time::Duration::from_hours(1);
+
+    #[cached(ttl = "1m", stale_on_error = HOUR)]
     fn f(id: u64) -> Result<u64, String> {
         Ok(id)
     }
