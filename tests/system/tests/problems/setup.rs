@@ -69,6 +69,49 @@ pub(crate) async fn constant_key(cured: bool) -> Runtime {
     Runtime::current()
 }
 
+pub(crate) async fn secret_outside_key(cured: bool) -> Runtime {
+    struct Password(&'static str);
+    fn digest(password: &Password) -> u64 {
+        static KEY: std::sync::LazyLock<std::hash::RandomState> = std::sync::LazyLock::new(Default::default);
+        std::hash::BuildHasher::hash_one(&*KEY, password.0)
+    }
+    #[cached(key = "{user}")]
+    fn planted_is_valid(user: &str, password: &Password) -> bool {
+        password.0 == user
+    }
+    #[cached(key = (user, digest(password)))]
+    fn is_valid(user: &str, password: &Password) -> bool {
+        password.0 == user
+    }
+
+    let call = if cured { is_valid } else { planted_is_valid };
+    assert!(call("ada", &Password("ada")));
+    assert_eq!(call("ada", &Password("wrong")), !cured);
+    Runtime::current()
+}
+
+pub(crate) async fn value_before_write(cured: bool) -> Runtime {
+    #[cached]
+    fn revision() -> u64 {
+        0
+    }
+    #[hydracache::cache_put(revision() = *row)]
+    fn planted_save(row: &mut u64) -> u64 {
+        *row += 1;
+        *row
+    }
+    #[hydracache::cache_put(revision())]
+    fn save(row: &mut u64) -> u64 {
+        *row += 1;
+        *row
+    }
+
+    let write = if cured { save } else { planted_save };
+    write(&mut revision());
+    assert_eq!(revision::peek(), if cured { Some(1) } else { None });
+    Runtime::current()
+}
+
 pub(crate) async fn literal_placeholder(cured: bool) -> Runtime {
     #[cached(tags = |_| std::iter::once(Tag::from("shop:{shop}")))]
     fn planted_orders(shop: u64) -> u64 {

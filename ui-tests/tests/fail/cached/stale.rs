@@ -83,4 +83,15 @@ mod windows_without_ttl {
     }
 }
 
+mod stale_on_error_is_an_expression {
+    use hydracache::cached;
+
+    const HOUR: std::time::Duration = std::time::Duration::from_hours(1);
+
+    #[cached(ttl = "1m", stale_on_error = HOUR)]
+    fn f(id: u64) -> Result<u64, String> {
+        Ok(id)
+    }
+}
+
 fn main() {}
