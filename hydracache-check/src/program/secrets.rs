@@ -46,7 +46,9 @@ impl Program<'_> {
 
 /// `email` for `&email.trim().to_lowercase()`. Such a key still shows its argument.
 fn without_readable_methods(code: &str) -> String {
-    let code = code.replace([' ', '\n', '&'], "");
+    // Other spaces stay, or the block `{ token }` would look like the placeholder `{token}`.
+    let code = code.replace("& ", "").replace('&', "").split_whitespace().collect::<Vec<_>>().join(" ");
+    let code = code.replace(" .", ".").replace(". ", ".").replace(" (", "(");
     let methods = CHANGE_CASE.iter().chain(&KEEP_TEXT);
     methods.fold(code, |code, method| code.replace(&format!(".{method}()"), ""))
 }

@@ -1,4 +1,4 @@
-//! `computed_table`: a read has a table whose name is known only at run time.
+//! `computed_table`: a read has a table whose name is known only at run time. `sql/fragment.rs` decides that.
 
 use super::{Failure, Run};
 use crate::exceptions::Allowed;

@@ -1,6 +1,6 @@
 //! `counter_write`: a write only adds to a column or sets times, so it may run with each read.
 //!
-//! `vocabulary/counters.rs` recognizes the columns, and `Finding::is_counter` decides.
+//! `vocabulary/counters.rs` recognizes the columns, and `is_counter` in `comparison/findings.rs` decides.
 
 use std::collections::BTreeSet;
 

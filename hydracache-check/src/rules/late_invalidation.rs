@@ -1,4 +1,6 @@
 //! `late_invalidation`: a write waits for other work after its commit. `program/waits.rs` decides that.
+//!
+//! `fix/refusals.rs` decides whether to ask.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,6 @@
 //! `unknown_write`: a write is not understood, and may change a cached table.
+//!
+//! The extractors record it as `Doubt::Write`.
 
 use std::collections::BTreeSet;
 

@@ -275,7 +275,7 @@ impl<'a> Walk<'a> {
         }
         let name = name_of(&call.method);
         if is_spawn(&name) {
-            self.fates.insert(call.method.span().start(), fate);
+            self.fates.insert(call.method.span().start(), fate.max(self.around));
         }
         if let ("push" | "push_back" | "insert", Expr::Path(list)) = (&*name, &*call.receiver) {
             let of_list = self.uses.get(&last_word(&list.path)).copied().unwrap_or(Fate::Unknown);

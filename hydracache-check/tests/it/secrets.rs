@@ -19,6 +19,7 @@ fn edited(edits: &str) -> Checkout {
 fn a_hashed_token_is_in_no_tag_of_any_function() {
     let cases = [
         "",
+        "digest(token))] => digest(if token.len() > 7 { &token[7..] } else { token }))]",
         "&str => &[u8]; String => Vec<u8>; token text => token blob",
         "&str => Uuid; String => Uuid; token text => token uuid",
         "login(token: &str) => login(token: &Secret); bind(token).fetch_one => bind(token.expose()).fetch_one",

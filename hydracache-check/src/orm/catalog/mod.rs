@@ -60,6 +60,8 @@ pub(crate) struct Table {
     pub(crate) key: Vec<String>,
     /// The columns with SeaORM's `save_as` or `select_as`.
     pub(crate) cast_columns: Names,
+    /// The columns that are an `Option` in SeaORM's model.
+    pub(crate) nullable_columns: Names,
     pub(crate) foreign_keys: Vec<Relation>,
     /// The variants of SeaORM's `Relation` enum.
     pub(crate) relations: BTreeMap<String, Relation>,

@@ -82,7 +82,8 @@ impl<'a> Prover<'a> {
             && self.finds_one_row(query.parts[0].table, &terms);
         let outcome = self.outcome_of(call).filter(|_| returns_rows(run.name))?;
         // An `Option` of the first row can be collected too, but it is not the complete list.
-        if outcome.is_list && matches!(run.name, "first" | "get_result" | "one" | "require_one") {
+        let takes_first = matches!(run.name, "first" | "get_result" | "one" | "require_one");
+        if outcome.is_list && takes_first && !self.has_one_row(&findings.queries[id], &terms) {
             return None;
         }
         // `HasQuery` may have any clause in its base query.

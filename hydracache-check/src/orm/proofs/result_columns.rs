@@ -89,7 +89,7 @@ impl<'a> Prover<'a> {
     }
 
     /// Whether unique keys leave one row of the main table, and at most one partner in each join with it.
-    fn has_one_row(&self, query: &Query, terms: &Terms<'a>) -> bool {
+    pub(super) fn has_one_row(&self, query: &Query, terms: &Terms<'a>) -> bool {
         let Some((main, joined)) = query.parts.split_first() else { return false };
         let has_one_partner = |table: TableId| {
             let pairs =
@@ -121,12 +121,12 @@ impl<'a> Prover<'a> {
     pub(super) fn finds_one_row(&self, table: TableId, terms: &Terms<'a>) -> bool {
         let known = &self.catalog.tables[table];
         let mut columns = columns_of(table, terms);
-        if known.library != Library::Diesel {
-            // SeaORM turns `eq(None)` into `IS NULL`, which several rows may pass.
-            columns.retain(
-                |_, given| !matches!(given, Given::Argument(own) if matches!(own.of_type, Type::Optional(_))),
-            );
-        }
+        // SeaORM turns `eq(None)` into `IS NULL`, which several rows may pass.
+        columns.retain(|column, given| {
+            let may_be_none =
+                matches!(given, Given::Argument(own) if matches!(own.of_type, Type::Optional(_)));
+            !(may_be_none && known.nullable_columns.contains(column))
+        });
         self.schema.finds_one_row(&known.name, &columns.into_keys().collect())
     }
 

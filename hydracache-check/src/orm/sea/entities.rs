@@ -7,7 +7,7 @@ use syn::{Expr, Item, Lit, Stmt};
 
 use super::spelling;
 use crate::orm::catalog::{Catalog, Library, Table, settings};
-use crate::source::{ModuleId, Source, name_of};
+use crate::source::{ModuleId, Source, last_word, name_of};
 
 pub(crate) fn declare_entities(catalog: &mut Catalog<'_>) {
     let source = catalog.source;
@@ -98,6 +98,9 @@ fn add_field(table: &mut Table, field: &syn::Field, case: Option<&str>) {
     }
     if settings::has(&field.attrs, "save_as") || settings::has(&field.attrs, "select_as") {
         table.cast_columns.insert(sql_name.clone());
+    }
+    if matches!(&field.ty, syn::Type::Path(declared) if last_word(&declared.path) == "Option") {
+        table.nullable_columns.insert(sql_name.clone());
     }
     table.columns.insert(spelling(&variant), sql_name.clone());
     table.columns.insert(spelling(&name), sql_name);

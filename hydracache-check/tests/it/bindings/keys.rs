@@ -21,6 +21,7 @@ fn a_cast_is_in_the_placeholder_if_it_can_change_the_text() {
         ("u64 => id as i64 as i32", ""),
         ("Box<u64> => *id as i64", ""),
         ("Box<i64> => *id", "id"),
+        ("Arc<u32> => *id as i64", "id"),
         ("f64 => id as i64", ""),
         ("i64 => id as f64", ""),
         ("Plain => id", "id"),

@@ -46,6 +46,10 @@ fn a_plain_query_of_diesel_returns_its_rows() {
             "Result<Vec<i64>> { Ok(OF_TOPIC.order(posts::rank).first::<Post>(c).optional()?.into_iter().map(|row| row.id).collect()) }",
             "",
         ),
+        (
+            "Result<Vec<i64>> { Ok(posts::table.filter(posts::code.eq(a)).first::<Post>(c).optional()?.into_iter().map(|row| row.id).collect()) }",
+            "returns all of posts:result.* by code",
+        ),
         ("Result<Vec<ByHand>> { OF_TOPIC.load(c) }", ""),
         ("Result<Vec<Post>> { posts::table.load(c) }", ""),
         ("Result<Vec<Post>> { OF_TOPIC.filter(can_see(posts::id)).load(c) }", ""),
@@ -125,7 +129,7 @@ fn a_plain_query_of_sea_orm_returns_its_rows() {
         ),
         (
             "Result<Option<post::Model>> { Post::find().filter(Column::Code.eq(maybe)).one(db).await }",
-            "returns page of posts:result.id by code",
+            "returns all of posts:result.id by code",
         ),
         ("Result<Vec<post::Model>> { OF_TOPIC.group_by(Column::Editor).all(db).await }", ""),
     ];
@@ -277,4 +281,12 @@ fn only_a_function_whose_value_depends_on_rows_rules_out_their_tags() {
             .any(|fact| fact.starts_with("returns"))
             .to_string()
     });
+}
+
+#[test]
+fn an_option_may_find_several_rows_of_a_unique_column_that_is_nullable() {
+    let types = sea_orm::TYPES.replace("pub code: i64", "pub code: Option<i64>");
+    let read = "async fn f(a: Option<i64>) -> Result<Option<post::Model>> {
+        Post::find().filter(Column::Code.eq(a)).one(db).await }";
+    assert_eq!(facts(&format!("{types} {read}"), &["returns"]), "returns page of posts:result.id by code");
 }
