@@ -46,13 +46,27 @@ impl Program<'_> {
 
 /// `email` for `&email.trim().to_lowercase()`. Such a key still shows its argument.
 fn without_readable_methods(code: &str) -> String {
-    // Other spaces stay, or the block `{ token }` would look like the placeholder `{token}`.
-    let code = code.replace("& ", "").replace('&', "").split_whitespace().collect::<Vec<_>>().join(" ");
-    let code = code.replace(" .", ".").replace(". ", ".").replace(" (", "(");
+    let code = with_needed_spaces(&code.replace("& ", "").replace('&', ""));
     let methods = CHANGE_CASE.iter().chain(&KEEP_TEXT);
     methods.fold(code, |code, method| code.replace(&format!(".{method}()"), ""))
 }
 
+/// Keeps words apart, and keeps the block `{ token }` from looking like the placeholder `{token}`.
+fn with_needed_spaces(code: &str) -> String {
+    let mut text = String::new();
+    for part in code.split_whitespace() {
+        if text.ends_with('{') || (text.ends_with(is_in_word) && part.starts_with(is_in_word)) {
+            text.push(' ');
+        }
+        text.push_str(part);
+    }
+    text
+}
+
+fn is_in_word(letter: char) -> bool {
+    letter.is_alphanumeric() || letter == '_'
+}
+
 fn words(code: &str) -> impl Iterator<Item = &str> {
-    code.split(|letter: char| !letter.is_alphanumeric() && letter != '_').filter(|word| !word.is_empty())
+    code.split(|letter| !is_in_word(letter)).filter(|word| !word.is_empty())
 }

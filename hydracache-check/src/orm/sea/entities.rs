@@ -67,7 +67,10 @@ fn add_columns(table: &mut Table, items: &[Item]) {
     for variant in variants(items, "Column") {
         let name = name_of(&variant.ident);
         let sql_name = settings::text(&variant.attrs, "column_name").unwrap_or_else(|| name.to_snake_case());
-        table.columns.insert(spelling(&name), sql_name.to_lowercase());
+        let of_field = table.columns.insert(spelling(&name), sql_name.to_lowercase());
+        if of_field.is_some_and(|own| table.nullable_columns.contains(&own)) {
+            table.nullable_columns.insert(sql_name.to_lowercase());
+        }
     }
     for variant in variants(items, "PrimaryKey") {
         table.key.extend(table.columns.get(&spelling(&name_of(&variant.ident))).cloned());
@@ -99,7 +102,8 @@ fn add_field(table: &mut Table, field: &syn::Field, case: Option<&str>) {
     if settings::has(&field.attrs, "save_as") || settings::has(&field.attrs, "select_as") {
         table.cast_columns.insert(sql_name.clone());
     }
-    if matches!(&field.ty, syn::Type::Path(declared) if last_word(&declared.path) == "Option") {
+    let is_option = matches!(&field.ty, syn::Type::Path(declared) if last_word(&declared.path) == "Option");
+    if is_option || settings::has(&field.attrs, "nullable") {
         table.nullable_columns.insert(sql_name.clone());
     }
     table.columns.insert(spelling(&variant), sql_name.clone());

@@ -14,8 +14,8 @@ const TIMEOUT: Duration = Duration::from_secs(30);
 /// The pause between two looks at the page.
 const PAUSE: Duration = Duration::from_millis(20);
 
-/// Whether the list of functions is there, or a view of the sandbox.
-const LOADED: &str = "document.querySelector('tbody tr, .lab-heading')";
+/// Whether the list of functions is there, a view of the sandbox, or a view of several caches.
+const LOADED: &str = "document.querySelector('tbody tr, .lab-heading, h1.title ~ h1.title')";
 
 /// Collects the timers that end a message, instead of starting them. Their ids are negative.
 const HOLD_MESSAGES: &str = "

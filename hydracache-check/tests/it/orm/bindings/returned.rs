@@ -285,8 +285,10 @@ fn only_a_function_whose_value_depends_on_rows_rules_out_their_tags() {
 
 #[test]
 fn an_option_may_find_several_rows_of_a_unique_column_that_is_nullable() {
-    let types = sea_orm::TYPES.replace("pub code: i64", "pub code: Option<i64>");
     let read = "async fn f(a: Option<i64>) -> Result<Option<post::Model>> {
         Post::find().filter(Column::Code.eq(a)).one(db).await }";
-    assert_eq!(facts(&format!("{types} {read}"), &["returns"]), "returns page of posts:result.id by code");
+    let fields = ["pub code: Option<i64>", "#[sea_orm(nullable)] pub code: MaybeCode"];
+    assert_cases(&fields.map(|field| (field, "returns page of posts:result.id by code")), |field| {
+        facts(&format!("{} {read}", sea_orm::TYPES.replace("pub code: i64", field)), &["returns"])
+    });
 }

@@ -40,6 +40,11 @@ fn own_motto(db: &Db, auth: &Auth) -> Result<String, ()> {
     query_scalar("select motto from realms where slug = ?").bind(auth.realm()).fetch_one(db)
 }
 
+#[cached(skip(db), key = Auth::realm(auth), tags = ["realms.rows"])]
+fn banner(db: &Db, auth: &Auth) -> Result<String, ()> {
+    query_scalar("select motto from realms where slug = ?").bind(Auth::realm(auth)).fetch_one(db)
+}
+
 #[cached(skip(db), tags = ["realms.slug:{slug}"])]
 fn motto(db: &Db, slug: &str) -> Result<String, ()> {
     query_scalar("select motto from realms where slug = ?").bind(slug).fetch_one(db)

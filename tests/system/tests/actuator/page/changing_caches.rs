@@ -33,6 +33,9 @@ async fn the_memory_view_follows_the_caches_and_counts_the_omitted_ones() {
         *root.lock().unwrap() = json!({"caches": ["one", "just dropped", "late"], "omitted_caches": 68});
         browser.until(&format!("{TITLES} === 'one,late'")).await;
         browser.until("document.body.innerText.includes('nor the metrics show: 68')").await;
+        // Otherwise the next poll would add a message after the console has been read.
+        *root.lock().unwrap() = json!({"caches": ["one"]});
+        browser.until("!document.body.innerText.includes('nor the metrics show')").await;
         let messages = browser.console().await;
         assert!(messages.iter().all(|line| line.contains("404")), "only the dropped cache: {messages:?}");
     };
