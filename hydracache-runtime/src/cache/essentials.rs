@@ -34,7 +34,7 @@ impl HydraCache {
     ///
     /// Concurrent callers of one key share one load, so an expired popular key causes a single request to the
     /// source. If that load takes much longer than usual, another caller starts a second one (hedging). The
-    /// first value that arrives is stored. See [`wait_timeout`](RefreshOptions::wait_timeout).
+    /// first value that arrives is stored. See [`wait_timeout`](crate::RefreshOptions::wait_timeout).
     ///
     /// # Errors
     ///

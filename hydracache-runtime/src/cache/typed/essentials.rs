@@ -38,11 +38,11 @@ impl<T: MemoryValue> TypedCache<T> {
         started.or_load(loader).await
     }
 
-    /// As [`HydraCache::get`].
+    /// As [`HydraCache::get`](crate::HydraCache::get).
     ///
     /// # Errors
     ///
-    /// As [`HydraCache::get`].
+    /// As [`HydraCache::get`](crate::HydraCache::get).
     pub async fn get(&self, key: impl AsRef<str>) -> CacheResult<Option<T>> {
         let found =
             self.with_key(key.as_ref(), |ops, key| ops.get(key, &self.format, |_, value| value.clone()))?;
@@ -53,13 +53,13 @@ impl<T: MemoryValue> TypedCache<T> {
         }
     }
 
-    /// As [`HydraCache::put`].
+    /// As [`HydraCache::put`](crate::HydraCache::put).
     #[doc(alias = "insert", alias = "set")]
     pub fn put(&self, key: impl AsRef<str>, value: T, options: CacheOptions) -> WriteReceipt {
         self.with_key(key.as_ref(), |ops, key| ops.put(key, value, &self.format, &options))
     }
 
-    /// As [`HydraCache::remove`].
+    /// As [`HydraCache::remove`](crate::HydraCache::remove).
     #[track_caller]
     #[doc(alias = "delete")]
     pub fn remove(&self, key: impl AsRef<str>) -> WriteReceipt<bool> {
@@ -68,8 +68,8 @@ impl<T: MemoryValue> TypedCache<T> {
         self.with_key(key.as_ref(), |ops, key| ops.remove(key.into(), by))
     }
 
-    /// As [`HydraCache::invalidate_tag`]. Tags are shared by all views of a cache, so this affects the whole
-    /// cache.
+    /// As [`HydraCache::invalidate_tag`](crate::HydraCache::invalidate_tag). Tags are shared by all views of
+    /// a cache, so this affects the whole cache.
     #[track_caller]
     pub fn invalidate_tag(&self, tag: impl AsRef<str>) -> WriteReceipt {
         self.cache.invalidate_tag(tag)

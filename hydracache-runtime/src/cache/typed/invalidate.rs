@@ -8,7 +8,7 @@ use crate::invalidation::receipt::WriteReceipt;
 
 /// # Invalidate
 impl<T: MemoryValue> TypedCache<T> {
-    /// As [`HydraCache::expire_key`].
+    /// As [`HydraCache::expire_key`](crate::HydraCache::expire_key).
     #[track_caller]
     pub fn expire_key(&self, key: impl AsRef<str>) -> WriteReceipt<bool> {
         // The place of the caller is read outside the closure, which `#[track_caller]` does not reach.
@@ -16,7 +16,8 @@ impl<T: MemoryValue> TypedCache<T> {
         self.with_key(key.as_ref(), |ops, key| ops.expire(key.into(), by))
     }
 
-    /// As [`HydraCache::invalidate_tags`]. This affects the whole cache, too.
+    /// As [`HydraCache::invalidate_tags`](crate::HydraCache::invalidate_tags). This affects the whole cache,
+    /// too.
     #[track_caller]
     pub fn invalidate_tags<I>(&self, tags: I) -> WriteReceipt
     where
@@ -26,7 +27,7 @@ impl<T: MemoryValue> TypedCache<T> {
         self.cache.invalidate_tags(tags)
     }
 
-    /// As [`HydraCache::invalidate_prefix`], within the view.
+    /// As [`HydraCache::invalidate_prefix`](crate::HydraCache::invalidate_prefix), within the view.
     #[track_caller]
     pub fn invalidate_prefix(&self, prefix: impl AsRef<str>) -> WriteReceipt<u64> {
         // The place of the caller is read outside the closure, which `#[track_caller]` does not reach.

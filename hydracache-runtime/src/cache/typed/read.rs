@@ -11,11 +11,11 @@ use crate::entry::value::MemoryValue;
 
 /// # Read
 impl<T: MemoryValue> TypedCache<T> {
-    /// As [`HydraCache::get_arc`].
+    /// As [`HydraCache::get_arc`](crate::HydraCache::get_arc).
     ///
     /// # Errors
     ///
-    /// As [`HydraCache::get`].
+    /// As [`HydraCache::get`](crate::HydraCache::get).
     pub async fn get_arc(&self, key: impl AsRef<str>) -> CacheResult<Option<Arc<T>>> {
         let found = self.with_key(key.as_ref(), |ops, key| ops.get_arc(key, &self.format))?;
         if found.is_some() {
@@ -25,20 +25,20 @@ impl<T: MemoryValue> TypedCache<T> {
         }
     }
 
-    /// As [`HydraCache::peek`].
+    /// As [`HydraCache::peek`](crate::HydraCache::peek).
     ///
     /// # Errors
     ///
-    /// As [`HydraCache::get`].
+    /// As [`HydraCache::get`](crate::HydraCache::get).
     pub fn peek(&self, key: impl AsRef<str>) -> CacheResult<Option<T>> {
         self.with_key(key.as_ref(), |ops, key| ops.peek(key, &self.format))
     }
 
-    /// As [`HydraCache::fetch`].
+    /// As [`HydraCache::fetch`](crate::HydraCache::fetch).
     ///
     /// # Errors
     ///
-    /// As [`HydraCache::get`].
+    /// As [`HydraCache::get`](crate::HydraCache::get).
     pub async fn fetch(&self, key: impl AsRef<str>) -> CacheResult<Option<Cached<T>>> {
         let found = self.with_key(key.as_ref(), |ops, key| ops.fetch(key, &self.format))?;
         if found.is_some() {
@@ -47,17 +47,17 @@ impl<T: MemoryValue> TypedCache<T> {
         view::from_tier(self, key.as_ref()).await
     }
 
-    /// As [`HydraCache::contains_key`].
+    /// As [`HydraCache::contains_key`](crate::HydraCache::contains_key).
     pub async fn contains_key(&self, key: impl AsRef<str>) -> bool {
         self.with_key(key.as_ref(), |ops, key| ops.contains(key))
             || view::from_tier(self, key.as_ref()).await.is_ok_and(|found| found.is_some())
     }
 
-    /// As [`HydraCache::get_encoded`].
+    /// As [`HydraCache::get_encoded`](crate::HydraCache::get_encoded).
     ///
     /// # Errors
     ///
-    /// As [`HydraCache::get_encoded`].
+    /// As [`HydraCache::get_encoded`](crate::HydraCache::get_encoded).
     pub async fn get_encoded(&self, key: impl AsRef<str>) -> CacheResult<Option<Bytes>> {
         self.with_key(key.as_ref(), |ops, key| ops.get_encoded(key))
     }
