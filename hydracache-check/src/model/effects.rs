@@ -150,7 +150,7 @@ pub(crate) enum Doubt {
     ComputedTable,
     /// An unknown part of a query, which may filter by any column. Is listed if a cached function runs it.
     Read { what: String },
-    /// Is listed likewise. All columns of its own tables count already, and it adds nothing to other queries.
+    /// A query that does not parse. Unlike `Read`, it widens only its own tables.
     UnparsedRead { what: String },
     /// Is always listed.
     Listed { what: String },

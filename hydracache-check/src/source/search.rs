@@ -1,4 +1,4 @@
-//! Searches a piece of syntax, so that a simple question needs no visitor of its own.
+//! Searches a piece of syntax with one shared visitor.
 
 use syn::visit::{self, Visit};
 
