@@ -1,13 +1,14 @@
 //! `cargo xtask earlier-examples`: the examples of earlier releases run unchanged with today's library.
 //!
-//! They come from git. The test command runs the small ones, and the soak those that use a server. An example
-//! is left out if an older release has the same code, or if today's has: `examples/tests` runs that one.
+//! They come from git. The test command runs the oldest and the newest version of each small one, and the soak
+//! runs all. An example is left out if an older release has the same code, or if today's has: `examples/tests`
+//! runs that one.
 
 mod compiler;
 mod example;
 mod usage;
 
-use std::collections::HashSet;
+use std::collections::{BTreeMap, HashSet};
 use std::fs;
 use std::process::Command;
 use std::sync::Mutex;
@@ -32,14 +33,26 @@ pub(crate) fn run(with_servers: bool, only: &str) -> anyhow::Result<()> {
     check_all(examples, &Compiler::after(build)?, with_servers.then(Servers::start).transpose()?.as_ref())
 }
 
-/// Runs the small examples with the libraries that this cargo command builds.
+/// Runs the oldest and the newest version of each small example, with the libraries that this cargo command
+/// builds.
 pub(crate) fn run_small(build: Command) -> anyhow::Result<()> {
     if !history::is_available_for("the examples of earlier releases")? {
         return Ok(());
     }
     let mut examples = earlier()?;
     examples.retain(usage::is_small);
-    check_all(examples, &Compiler::after(build)?, None)
+    check_all(oldest_and_newest(examples), &Compiler::after(build)?, None)
+}
+
+/// The first and the last example of each name.
+fn oldest_and_newest(examples: Vec<Example>) -> Vec<Example> {
+    let mut versions: BTreeMap<String, Vec<Example>> = BTreeMap::new();
+    for example in examples {
+        let kept = versions.entry(example.name.clone()).or_default();
+        kept.truncate(1);
+        kept.push(example);
+    }
+    versions.into_values().flatten().collect()
 }
 
 /// The examples of all releases whose code differs from today's.
@@ -82,4 +95,26 @@ fn check_all(examples: Vec<Example>, compiler: &Compiler, servers: Option<&Serve
     });
     ensure!(failed == 0, "{failed} examples of earlier releases fail; mend the library, not the example");
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_middle_versions_of_an_example_are_left_out() {
+        let example = |label: &str| {
+            let (release, name) = label.split_once('/').unwrap();
+            Example {
+                release: release.to_owned(),
+                name: name.to_owned(),
+                main: "main.rs".into(),
+                code: String::new(),
+                last_line: None,
+            }
+        };
+        let all = ["1/a", "1/b", "2/a", "3/a", "3/c", "4/a", "4/c"].map(example);
+        let kept: Vec<_> = oldest_and_newest(all.into()).iter().map(Example::label).collect();
+        assert_eq!(kept, ["1/a", "4/a", "1/b", "3/c", "4/c"]);
+    }
 }

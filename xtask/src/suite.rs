@@ -11,7 +11,8 @@ use anyhow::{Context as _, ensure};
 use crate::runner::{self, Results, TestProgram, run_tests};
 use crate::servers::Servers;
 use crate::{
-    comments, dependencies, examples, history, layers, licences, links, public_api, readme, soak, workspace,
+    comments, dependencies, examples, history, layers, licences, links, mistakes, public_api, readme, soak,
+    workspace,
 };
 
 const WRAPPER: &str = "xtask/optimise-runtime";
@@ -31,6 +32,7 @@ pub(crate) fn run() -> anyhow::Result<()> {
         let of_models = scope.spawn(models::run_when_idle);
         run.tests("tests", || run_tests(with(&servers, all_tests()?)))?;
         run.step("earlier examples", || examples::run_small(on_workspace(&["test", "--tests", "--no-run"])))?;
+        run.step("pairs with sqlx", || mistakes::pairs::run("sqlx", false))?;
         run.tests("documentation tests", || run_tests(with(&servers, documentation_tests())))?;
         run.tests("rest of the models", || of_models.join().expect("starting cargo does not panic"))
     })?;
@@ -138,7 +140,7 @@ fn documentation_tests() -> Command {
     on_workspace(&["test", "--doc"])
 }
 
-/// These commands share one build. The quick tests and the soak use the runtime without optimisation.
+/// These commands share one build. The quick tests and most of the soak use the runtime without optimisation.
 pub(crate) fn on_workspace(arguments: &[&str]) -> Command {
     let mut command = workspace::cargo(arguments);
     command.args(["--workspace", "--all-features", "--no-fail-fast"]);

@@ -20,9 +20,6 @@ use crate::workspace;
 const TEST: &str = "compare::each_write_against_each_read";
 const SOURCE: &str = "src/program.rs";
 
-/// Only these programs need them, so the workspace does not build them.
-const FEATURES: &str = "sqlx/macros,diesel/returning_clauses_for_sqlite_3_35";
-
 struct Subject {
     name: &'static str,
     /// The service whose libraries it uses.
@@ -71,7 +68,7 @@ pub(crate) fn run(only: &str, record: bool) -> anyhow::Result<()> {
 impl Subject {
     fn prove(&self, metadata: &Metadata, record: bool) -> anyhow::Result<()> {
         let host = workspace::root().join(SERVICES).join(self.host);
-        let service = Service::for_guest(&format!("pairs_{}", self.name), &host, metadata, FEATURES)?;
+        let service = Service::for_guest(&format!("pairs_{}", self.name), &host, metadata)?;
         let servers = self.server.map(Servers::start_only).transpose()?.unwrap_or_default();
         let variables: Vec<_> = servers.variables().collect();
 

@@ -13,7 +13,7 @@ use cargo_metadata::{Metadata, Package, Target};
 use super::mistake::Edit;
 use super::program::{self, Program};
 use crate::libraries::{self, Libraries};
-use crate::workspace;
+use crate::{suite, workspace};
 
 /// Keeps the check from reading our whole workspace. A copy is its own workspace, and runs without this call.
 const DIRECTORY_CALL: &str = r#".directory(env!("CARGO_MANIFEST_DIR"))"#;
@@ -35,27 +35,6 @@ pub(super) struct Service<'a> {
 impl<'a> Service<'a> {
     /// Lets cargo build the service in this directory, and thus its dependencies.
     pub(super) fn prepare(original: &'a Path, metadata: &'a Metadata) -> anyhow::Result<Self> {
-        Self::with_features(original, metadata, "")
-    }
-
-    /// Builds another program in the directory `name`, from `src/main.rs` and the dependencies of the service
-    /// `host`. They get these features too.
-    pub(super) fn for_guest(
-        name: &str,
-        host: &'a Path,
-        metadata: &'a Metadata,
-        features: &str,
-    ) -> anyhow::Result<Self> {
-        let mut service = Self::with_features(host, metadata, features)?;
-        service.package.targets.clear();
-        service.tests.src_path = service.package.manifest_path.with_file_name("src/main.rs");
-        service.copy.set_file_name(name);
-        service.output = service.copy.with_extension("build");
-        fs::create_dir_all(&service.output)?;
-        Ok(service)
-    }
-
-    fn with_features(original: &'a Path, metadata: &'a Metadata, features: &str) -> anyhow::Result<Self> {
         let name = original.file_name().unwrap_or_default().display().to_string();
         let manifest = original.join("Cargo.toml");
         let package = metadata.packages.iter().find(|package| package.manifest_path == manifest);
@@ -64,8 +43,7 @@ impl<'a> Service<'a> {
         let tests = tests.with_context(|| format!("the service needs a binary or a test called `{name}`"))?;
 
         let kind = if tests.is_bin() { "--bin" } else { "--test" };
-        let mut build = workspace::cargo(&["test", "--no-run", "--workspace", "--all-features", kind, &name]);
-        build.args(["--features", features]);
+        let build = suite::on_workspace(&["test", "--no-run", kind, &name]);
         let libraries = Libraries::after(build, metadata)?;
         let copy = metadata.target_directory.as_std_path().join("mistakes").join(name);
         let output = copy.with_extension("build");
@@ -79,6 +57,18 @@ impl<'a> Service<'a> {
             metadata,
             libraries,
         })
+    }
+
+    /// Builds another program in the directory `name`, from `src/main.rs` and the dependencies of the service
+    /// `host`.
+    pub(super) fn for_guest(name: &str, host: &'a Path, metadata: &'a Metadata) -> anyhow::Result<Self> {
+        let mut service = Self::prepare(host, metadata)?;
+        service.package.targets.clear();
+        service.tests.src_path = service.package.manifest_path.with_file_name("src/main.rs");
+        service.copy.set_file_name(name);
+        service.output = service.copy.with_extension("build");
+        fs::create_dir_all(&service.output)?;
+        Ok(service)
     }
 
     /// Builds the test program with these edits, and with one more test. It replaces the previous program.

@@ -154,6 +154,7 @@ const UPGRADE: &[Job] = &[
     Job::xtask("rolling deploys from each release", &["upgrade"]).count("HYDRACACHE_UPGRADE_WRITES", 100),
     Job::xtask("faults of a bus with a replica of an earlier release", &["upgrade", "--bus"])
         .count("HYDRACACHE_BUS_FAULTS", 45),
+    Job::xtask("each version of the small examples", &["earlier-examples"]),
     Job::xtask("the examples of each release that use servers", &["earlier-examples", "--with-servers"]),
 ];
 
