@@ -1,5 +1,9 @@
-//! Casts in placeholders, such as `{id as i64}`. Unlike `as`, they see through references and `Option`s, and
+//! Casts in placeholders, such as `{id as i64}`. Unlike `as`, they see through pointers and `Option`s, and
 //! no lint reports them in the user's code.
+
+use std::borrow::Cow;
+use std::rc::Rc;
+use std::sync::Arc;
 
 /// A value that a placeholder can cast.
 #[diagnostic::on_unimplemented(
@@ -43,15 +47,20 @@ macro_rules! integers {
 }
 integers!(u8, u16, u32, u64, u128, usize, i8, i16, i32, i64, i128, isize);
 
-#[diagnostic::do_not_recommend]
-impl<T: GivenInteger + ?Sized> GivenInteger for &T {
-    fn bits(&self) -> Option<i128> {
-        T::bits(self)
-    }
+macro_rules! pointers {
+    ($($pointer:ty),*) => {$(
+        #[diagnostic::do_not_recommend]
+        impl<T: GivenInteger + ?Sized> GivenInteger for $pointer {
+            fn bits(&self) -> Option<i128> {
+                T::bits(self)
+            }
+        }
+    )*};
 }
+pointers!(&T, &mut T, Arc<T>, Box<T>, Rc<T>);
 
 #[diagnostic::do_not_recommend]
-impl<T: GivenInteger + ?Sized> GivenInteger for &mut T {
+impl<T: GivenInteger + Clone> GivenInteger for Cow<'_, T> {
     fn bits(&self) -> Option<i128> {
         T::bits(self)
     }

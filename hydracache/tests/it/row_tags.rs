@@ -1,5 +1,6 @@
 //! `result`, loops and casts in the tags of `#[cached]`.
 
+use std::borrow::Cow;
 use std::collections::HashMap;
 use std::future::{pending, ready};
 use std::sync::Arc;
@@ -150,6 +151,19 @@ async fn an_argument_called_result_and_a_cast_in_a_closure_keep_their_meaning() 
     assert_tags(async || of_argument(&[1, 2]), is_cached, &["size:2", "id:2"], &["size:1", "id:99"]).await;
     let is_cached = || cast_in_closure::peek(1).is_some();
     assert_tags(async || cast_in_closure(1), is_cached, &["f:{id as i64}"], &["f:1"]).await;
+}
+
+#[cached(tags = ["box:{boxed as i8}", "arc:{shared as i8}", "cow:{borrowed as i8}"])]
+#[allow(clippy::boxed_local, reason = "the pointers are what is tested")]
+fn behind_pointers(boxed: Box<u64>, shared: Arc<u64>, borrowed: Cow<'_, u64>) -> u64 {
+    *boxed + *shared + *borrowed
+}
+
+#[hydracache::test]
+async fn a_cast_sees_through_a_pointer() {
+    let load = async || behind_pointers(Box::new(255), Arc::new(254), Cow::Borrowed(&253));
+    let is_cached = || behind_pointers::peek(Box::new(255), Arc::new(254), Cow::Borrowed(&253)).is_some();
+    assert_tags(load, is_cached, &["box:-1", "arc:-2", "cow:-3"], &["box:255"]).await;
 }
 
 #[cached(
