@@ -32,21 +32,18 @@ impl Schema {
         let mut scripts = Vec::new();
         let paths = layout.sql_files.iter().map(|file| &*file.shown).collect();
         for file in layout.sql_files.iter().filter(|file| !is_down(&file.shown, &paths)) {
-            match read_text(&file.path) {
-                Ok(text) => {
-                    scripts.push(Script {
-                        file: &file.shown,
-                        line: 1,
-                        text: up_part(&text),
-                        is_string: false,
-                    });
-                }
+            match read_text(&file.path).map(|text| up_part(&text)) {
+                Ok(text) => scripts.push(Script { file: &file.shown, line: 1, text, is_string: false }),
                 Err(error) => schema.unreadable.push(Unreadable::file(file, &error)),
             }
         }
         for function in source.functions.iter().filter(|function| !is_down_item(function)) {
-            Strings { file: &source.files[function.file].shown, scripts: &mut scripts }
-                .visit_block(&function.body);
+            let mut strings = Strings(Vec::new());
+            strings.visit_block(&function.body);
+            let file = &source.files[function.file].shown;
+            for (line, text) in strings.0 {
+                scripts.push(Script { file, line, text, is_string: true });
+            }
         }
         scripts.sort_by_cached_key(|script| {
             (script.file.split('/').map(version).collect::<Vec<_>>(), script.line)
@@ -127,23 +124,15 @@ fn version(name: &str) -> (Option<u128>, &str) {
     (digits.take_while(char::is_ascii_digit).take(14).collect::<String>().parse().ok(), name)
 }
 
-/// Collects the strings that may define a part of the schema.
-struct Strings<'a, 'b> {
-    file: &'a str,
-    scripts: &'b mut Vec<Script<'a>>,
-}
+/// Collects the strings that may define a part of the schema, with their lines.
+struct Strings(Vec<(usize, String)>);
 
-impl Visit<'_> for Strings<'_, '_> {
+impl Visit<'_> for Strings {
     fn visit_lit_str(&mut self, literal: &syn::LitStr) {
         let text = text_of_literal(literal);
         let lower = text.to_ascii_lowercase();
         if lower.contains("create ") || lower.contains("alter ") || lower.contains("drop ") {
-            self.scripts.push(Script {
-                file: self.file,
-                line: line_of(literal.span()),
-                text,
-                is_string: true,
-            });
+            self.0.push((line_of(literal.span()), text));
         }
     }
 
