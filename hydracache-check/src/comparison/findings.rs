@@ -56,19 +56,19 @@ impl<'a> Finding<'a> {
     fn of(program: &Program, function: FunctionId, mut gaps: Vec<&'a Gap<'a>>) -> Self {
         gaps.sort_by_key(|gap| (program.file_of(gap.write), gap.line));
         let (by_hand, others): (Vec<&Gap>, Vec<&Gap>) =
-            gaps.iter().partition(|gap| program.reads[&gap.owner(program)].has_tags_by_hand);
+            gaps.iter().partition(|gap| gap.has_tags_by_hand(program));
         let written = Additions::written(program, &others);
         let mut exact = written.clone();
         let mut coarse = written.clone();
         let mut choices: Vec<_> = by_hand.iter().map(|gap| fixes(program, gap)).collect();
         // A gap without an exact fix comes first, because its tag may also close the others.
-        choices.sort_by_key(Vec::len);
-        for choices in choices {
-            let is_closed = matches!(choices.last(), Some(Fix::SharedTag(tag)) if exact.tags.contains(tag));
+        choices.sort_by_key(|(finer, _)| finer.is_some());
+        for (finer, fallback) in &choices {
+            let is_closed = matches!(fallback, Fix::SharedTag(tag) if exact.tags.contains(tag));
             if !is_closed {
-                exact.add(program, choices.first());
+                exact.add(program, finer.as_ref().unwrap_or(fallback));
             }
-            coarse.add(program, choices.last());
+            coarse.add(program, fallback);
         }
         let obstacle = gaps.iter().filter_map(|gap| gap.obstacle).max();
         Self { function, gaps, obstacle, written, exact, coarse }
@@ -104,11 +104,10 @@ impl Additions {
             choices.extend(gap.concern.uses.iter().map(|used| (gap, written::tags_for(program, gap, used))));
         }
         let coarse = choices.iter().filter(|(_, choice)| choice.exact.is_none());
-        let coarse: Vec<_> =
-            coarse.map(|(gap, choice)| (gap.owner(program), choice.coarse.clone())).collect();
+        let coarse: Vec<_> = coarse.map(|(gap, choice)| (gap.concern.owner, choice.coarse.clone())).collect();
         let mut added = Self::default();
         for (gap, choice) in choices {
-            let owner = gap.owner(program);
+            let owner = gap.concern.owner;
             // A helper's placeholder may stand for another value, even if it has the same name.
             let has = |tag: &str| {
                 gap.invalidations(program).any(|write| {
@@ -140,21 +139,20 @@ impl Additions {
         added
     }
 
-    fn add(&mut self, program: &Program, fix: Option<&Fix>) {
+    fn add(&mut self, program: &Program, fix: &Fix) {
         match fix {
-            Some(Fix::Exact(tags)) => self.tags.extend(tags.iter().cloned()),
-            Some(Fix::Namesake { tag, argument }) => {
+            Fix::Exact(tags) => self.tags.extend(tags.iter().cloned()),
+            Fix::Namesake { tag, argument } => {
                 self.tags.insert(tag.clone());
                 self.namesakes.insert(argument.clone());
             }
-            Some(Fix::SharedTag(tag)) => drop(self.tags.insert(tag.clone())),
-            Some(Fix::AnyRow { read, entity }) => self.add_to_read(program, *read, format!("{entity}:*")),
-            Some(Fix::AllEntries { path }) => drop(self.functions.insert(path.clone())),
-            Some(Fix::NewTag { read, tag }) => {
+            Fix::SharedTag(tag) => drop(self.tags.insert(tag.clone())),
+            Fix::AnyRow { read, entity } => self.add_to_read(program, *read, format!("{entity}:*")),
+            Fix::AllEntries { path } => drop(self.functions.insert(path.clone())),
+            Fix::NewTag { read, tag } => {
                 self.tags.insert(tag.clone());
                 self.add_to_read(program, *read, tag.clone());
             }
-            None => {}
         }
     }
 

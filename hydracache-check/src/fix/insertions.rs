@@ -1,13 +1,13 @@
 //! The text to insert for an attribute or a tag. It wraps long attributes, because rustfmt does not.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::ops::Range;
+use std::collections::BTreeSet;
 
-use proc_macro2::{LineColumn, Span, TokenStream};
+use proc_macro2::{Group, LineColumn, Span, TokenStream, TokenTree};
 use syn::spanned::Spanned;
 use syn::{Attribute, Meta};
 
 use super::places::Places;
+use super::rewrite::Text;
 use crate::model::completion::DbCacheTransaction;
 use crate::program::{Program, Targets, tags_in_loops};
 use crate::source::options::{
@@ -21,17 +21,16 @@ const INDENT: &str = "    ";
 pub(super) struct Insertion {
     pub(super) at: LineColumn,
     shape: Shape,
-    /// Each is a string literal.
-    tags: Vec<String>,
+    targets: Targets,
 }
 
 enum Shape {
     /// A whole attribute, in front of the text at the position.
-    Attribute { path: String, loops: BTreeMap<String, Vec<String>>, option: Option<String> },
+    Attribute { path: String, option: Option<String> },
     /// More tags, at the end of a list.
     Tags(ListEnd),
     /// Tags and loops at the end of an attribute's options. Without a `ListEnd`, they get parentheses.
-    Targets { end: Option<ListEnd>, loops: BTreeMap<String, Vec<String>> },
+    Targets(Option<ListEnd>),
 }
 
 /// What comes before a new last element of a list.
@@ -48,11 +47,11 @@ pub(super) fn for_write(
     places: &Places,
     write: FunctionId,
     tags: &BTreeSet<String>,
-    gone: &[Range<LineColumn>],
+    gone: &[Text],
 ) -> Option<Insertion> {
     let option = at_option(program, write);
     let function = &program.source.functions[write];
-    let tags = missing(tags, function.invalidates_attributes(), gone);
+    let tags = if gone.is_empty() { missing(tags, function.invalidates_attributes()) } else { tags.clone() };
     let targets = Targets::of(&tags);
     let mut own: Vec<_> = function.attributes.iter().collect();
     own.retain(|attribute| matches!(&*last_word(attribute.path()), "invalidates" | "cache_put"));
@@ -61,36 +60,21 @@ pub(super) fn for_write(
     if targets.loops.is_empty()
         && let Some(plain) = own.iter().find(|own| stays(own) && takes_more_tags(own, option.as_deref()))
     {
-        return into_attribute(plain, targets.tags);
+        return Insertion::at_end_of(list_of_tags(&options(plain))?, targets.tags);
     }
     // `unconfirmed` must stay on the last attribute.
     let first = own.first().map(|attribute| attribute.pound_token.span.start());
     let at = first.or_else(|| places.start_of(write)).filter(|_| !tags.is_empty())?;
-    let shape = Shape::Attribute { path: places.path_of_attribute(write), loops: targets.loops, option };
-    Some(Insertion { at, shape, tags: targets.tags })
-}
-
-pub(super) fn for_read(
-    attribute: &Attribute,
-    tags: &BTreeSet<String>,
-    gone: &[Range<LineColumn>],
-) -> Option<Insertion> {
-    let insertion = into_attribute(attribute, Targets::of(&missing(tags, [attribute], gone)).tags)?;
-    Some(if gone.is_empty() {
-        insertion
-    } else {
-        Insertion { shape: Shape::Tags(ListEnd::Empty), ..insertion }
-    })
+    Some(Insertion { at, shape: Shape::Attribute { path: places.path_of_attribute(write), option }, targets })
 }
 
 /// It asks the source, because another process may have written tags since this test was built.
 pub(super) fn missing<'a>(
     tags: &BTreeSet<String>,
     attributes: impl IntoIterator<Item = &'a Attribute>,
-    gone: &[Range<LineColumn>],
 ) -> BTreeSet<String> {
     let mut tags = tags.clone();
-    for attribute in attributes.into_iter().filter(|_| gone.is_empty()) {
+    for attribute in attributes {
         let lists = options(attribute).into_iter().filter(|option| is_named(option, "tags"));
         let listed = lists.flat_map(|option| strings_in(option.into_iter().collect())).map(|tag| tag.value());
         for written in listed.chain(tags_in_loops(attribute).into_iter().map(|(_, tag)| tag)) {
@@ -100,18 +84,8 @@ pub(super) fn missing<'a>(
     tags
 }
 
-/// What stands between the parentheses of a new attribute with these targets.
-pub(crate) fn options_of_new_attribute(
-    program: &Program,
-    write: FunctionId,
-    mut targets: Vec<String>,
-) -> String {
-    targets.extend(at_option(program, write));
-    targets.join(", ")
-}
-
 /// `at = commit(tx)`, if the function has such an attribute or takes a `DbCache` transaction.
-fn at_option(program: &Program, write: FunctionId) -> Option<String> {
+pub(crate) fn at_option(program: &Program, write: FunctionId) -> Option<String> {
     let mut own = program.source.functions[write].invalidates_attributes().flat_map(options);
     match (own.find(|option| is_at_commit(option)), program.commits.of_db_cache(write)) {
         (Some(option), _) => Some(text_of(&option)),
@@ -132,17 +106,8 @@ fn takes_more_tags(attribute: &Attribute, at: Option<&str>) -> bool {
         && others == Vec::from_iter(at)
 }
 
-pub(super) fn into_list(list: &proc_macro2::Group, tags: Vec<String>) -> Insertion {
-    let (at, end) = end_of_list(list.span_open(), list.stream());
-    Insertion { at, shape: Shape::Tags(end), tags }
-}
-
-/// Each tag is a string literal.
-pub(super) fn into_attribute(attribute: &Attribute, tags: Vec<String>) -> Option<Insertion> {
-    match options(attribute).iter().find(|option| is_named(option, "tags")) {
-        Some(own) => list_in(own).filter(|_| !tags.is_empty()).map(|list| into_list(list, tags)),
-        None => Insertion::of_targets(end_of_options(attribute), Targets { tags, loops: BTreeMap::new() }),
-    }
+pub(super) fn list_of_tags(options: &[Vec<TokenTree>]) -> Option<&Group> {
+    list_in(options.iter().find(|option| is_named(option, "tags"))?)
 }
 
 /// There is no `ListEnd` if the attribute has no parentheses.
@@ -163,12 +128,20 @@ fn end_of_list(open: Span, elements: TokenStream) -> (LineColumn, ListEnd) {
 impl Insertion {
     /// `None` if there are no targets.
     pub(super) fn of_targets((at, end): (LineColumn, Option<ListEnd>), targets: Targets) -> Option<Self> {
-        let Targets { tags, loops } = targets;
-        (!tags.is_empty() || !loops.is_empty()).then_some(Self {
-            at,
-            shape: Shape::Targets { end, loops },
-            tags,
-        })
+        let is_empty = targets.tags.is_empty() && targets.loops.is_empty();
+        (!is_empty).then_some(Self { at, shape: Shape::Targets(end), targets })
+    }
+
+    /// Each tag is a string literal. `None` if there are none.
+    pub(super) fn at_end_of(list: &Group, tags: Vec<String>) -> Option<Self> {
+        let (at, end) = end_of_list(list.span_open(), list.stream());
+        let targets = Targets { tags, ..Targets::default() };
+        (!targets.tags.is_empty()).then_some(Self { at, shape: Shape::Tags(end), targets })
+    }
+
+    /// For a list whose elements are all removed.
+    pub(super) fn in_emptied(list: &Group, targets: Targets) -> Self {
+        Self { at: list.span_close().start(), shape: Shape::Tags(ListEnd::Empty), targets }
     }
 
     /// The new text, with `\n` between its lines. `before` and `after` are the two parts of its line.
@@ -178,43 +151,31 @@ impl Insertion {
         let inner = if starts_attribute { format!("{indent}{INDENT}") } else { indent.to_owned() };
         let mut text = Wrapped { text: String::new(), column: width_of(before), indent: inner };
         match &self.shape {
-            Shape::Attribute { path, loops, option } => {
-                return self.attribute(path, loops, option.as_deref(), indent);
-            }
-            Shape::Tags(end) => text.add_after(*end, ("", ""), &self.tags, after),
-            Shape::Targets { end: Some(end), loops } => text.add_targets(*end, &self.tags, loops, after),
-            Shape::Targets { end: None, loops } => {
+            Shape::Attribute { path, option } => return self.attribute(path, option.as_deref(), indent),
+            Shape::Tags(end) => text.add_after(*end, ("", ""), &self.targets.tags, after),
+            Shape::Targets(Some(end)) => text.add_targets(*end, &self.targets, after),
+            Shape::Targets(None) => {
                 text.push("(");
-                text.add_targets(ListEnd::Empty, &self.tags, loops, &format!("){after}"));
+                text.add_targets(ListEnd::Empty, &self.targets, &format!("){after}"));
                 text.push(")");
             }
         }
         text.text
     }
 
-    fn attribute(
-        &self,
-        path: &str,
-        loops: &BTreeMap<String, Vec<String>>,
-        option: Option<&str>,
-        indent: &str,
-    ) -> String {
+    fn attribute(&self, path: &str, option: Option<&str>, indent: &str) -> String {
         let last = option.map(|option| format!(", {option}")).unwrap_or_default();
-        let targets = Targets { tags: self.tags.clone(), loops: loops.clone() };
-        let line = format!("#[{path}({}{last})]", targets.lines().join(", "));
+        let line = format!("#[{path}({}{last})]", self.targets.lines().join(", "));
         if width_of(indent) + width_of(&line) <= WIDTH {
             return format!("{line}\n{indent}");
         }
-        if loops.is_empty() {
-            return format!("#[{path}(tags = {}{last})]\n{indent}", tall_list(&self.tags, indent));
+        if self.targets.loops.is_empty() {
+            return format!("#[{path}(tags = {}{last})]\n{indent}", tall_list(&self.targets.tags, indent));
         }
         let inner = format!("{indent}{INDENT}");
         let mut lines = Vec::new();
-        if !self.tags.is_empty() {
-            lines.push(line_with_list("tags = ", &self.tags, ",", &inner));
-        }
-        for (head, tags) in loops {
-            lines.push(line_with_list(&format!("{head} {{ tags = "), tags, " },", &inner));
+        for (before, tags, after) in self.targets.lists() {
+            lines.push(line_with_list(&before, tags, &format!("{after},"), &inner));
         }
         lines.extend(option.map(|option| format!("{inner}{option},")));
         format!("#[{path}(\n{}\n{indent})]\n{indent}", lines.join("\n"))
@@ -246,17 +207,9 @@ struct Wrapped {
 }
 
 impl Wrapped {
-    fn add_targets(
-        &mut self,
-        mut end: ListEnd,
-        tags: &[String],
-        loops: &BTreeMap<String, Vec<String>>,
-        after: &str,
-    ) {
-        let plain = (!tags.is_empty()).then(|| ("tags = [".to_owned(), "]", tags));
-        let loops = loops.iter().map(|(head, tags)| (format!("{head} {{ tags = ["), "] }", &tags[..]));
-        for (open, close, tags) in plain.into_iter().chain(loops) {
-            self.add_after(end, (&open, close), tags, after);
+    fn add_targets(&mut self, mut end: ListEnd, targets: &Targets, after: &str) {
+        for (open, tags, close) in targets.lists() {
+            self.add_after(end, (&format!("{open}["), &format!("]{close}")), tags, after);
             if matches!(end, ListEnd::Empty) {
                 end = ListEnd::Element;
             }

@@ -72,15 +72,11 @@ impl<'a> Kept<'a> {
         let all = comparison::gaps(&program.without_invalidations(owned), &exceptions.clone());
         let names = |id: FunctionId| owned.get(&id).into_iter().flatten().map(|tag| name_of(tag));
         for gap in all.iter().filter(|gap| !open.contains(&gap.place())) {
-            let read = gap.owner(program);
+            let read = gap.concern.owner;
             let callers = reachable([gap.responsible], |id| program.graph.callers[id].clone());
             let related = reachable(callers, |id| program.effects[id].callees.clone());
-            if related
-                .into_iter()
-                .filter(|id| !program.reads.contains_key(id))
-                .flat_map(names)
-                .any(|name| names(read).any(|own| own == name))
-            {
+            let writes = related.into_iter().filter(|id| !program.reads.contains_key(id));
+            if writes.flat_map(names).any(|name| names(read).any(|own| own == name)) {
                 self.add_functions([read]);
             }
         }
@@ -176,8 +172,7 @@ fn spellings(tag: &str) -> impl Iterator<Item = &str> {
 /// Whether its tags may be all that tells of a query, as of one in another crate.
 fn is_unseen(program: &Program, id: FunctionId) -> bool {
     let Some(read) = program.reads.get(&id) else { return !program.graph.writing.contains(&id) };
-    read.follows.iter().all(|id| program.reads[id].uses.is_empty())
-        || read.body.iter().any(|&id| is_unclear(program, id))
+    !program.has_query(id) || read.body.iter().any(|&id| is_unclear(program, id))
 }
 
 /// Whether it has anything that the check has not followed or not understood.

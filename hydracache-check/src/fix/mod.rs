@@ -9,7 +9,7 @@
 //! | `kept.rs` | those of them that something unseen may need |
 //! | `plan.rs` | the tags that each function should have |
 //! | `insertions.rs` | the text to insert for an attribute or a tag |
-//! | `row_loops.rs` | the same for a read with a loop over its rows |
+//! | `reads.rs` | the edits of a `#[cached]` attribute |
 //! | `rewrite.rs` | changes the files, unless something else has |
 
 mod insertions;
@@ -18,11 +18,11 @@ mod mode;
 mod owned;
 mod places;
 mod plan;
+mod reads;
 mod refusals;
 mod rewrite;
-mod row_loops;
 
-pub(crate) use self::insertions::options_of_new_attribute;
+pub(crate) use self::insertions::at_option;
 pub(crate) use self::mode::Mode;
 pub(crate) use self::places::Unwritable;
 pub(crate) use self::plan::Plan;

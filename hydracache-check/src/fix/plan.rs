@@ -7,8 +7,8 @@ use super::mode::Mode;
 use super::owned::{self, Owned};
 use super::refusals::Refusals;
 use super::rewrite::{self, Edits, Moved, Snapshot};
-use super::{insertions, row_loops};
-use crate::comparison::{self, Finding, Gap, Loss, Place};
+use super::{insertions, reads};
+use crate::comparison::{self, Finding, Gap, Loss};
 use crate::exceptions::Exceptions;
 use crate::program::{Program, TagsOf};
 use crate::source::{File, FileId, FunctionId};
@@ -54,7 +54,7 @@ impl<'a> Plan<'a> {
             moved: BTreeMap::new(),
         };
         if plan.owned.is_empty() {
-            plan.add(program, open.iter());
+            plan.add(program, open.iter().collect());
             return plan;
         }
 
@@ -64,10 +64,13 @@ impl<'a> Plan<'a> {
             open.iter().flat_map(|finding| &finding.gaps).map(|gap| gap.place()).collect();
         let without_tags = exceptions.clone();
         let mut gaps = comparison::gaps(&bare, &without_tags);
-        let answered = answered(program, &gaps, &places);
+        // The statements for which a function's own attribute closes a gap.
+        let is_closed = |gap: &&Gap| program.has_attribute(gap.responsible) && !places.contains(&gap.place());
+        let answered =
+            gaps.iter().filter(is_closed).map(|gap| (gap.responsible, gap.write, gap.line)).collect();
         gaps.retain(|gap| places.contains(&gap.place()) || !is_covered_by_user(&bare, &hidden, gap));
         let findings = comparison::findings(&bare, &gaps);
-        let refused = plan.add(&bare, findings.iter());
+        let refused = plan.add(&bare, findings.iter().collect());
 
         // Such a function keeps its tags as the user has accepted them, and only gets those that it lacks.
         plan.refusals.answered = answered;
@@ -76,7 +79,7 @@ impl<'a> Plan<'a> {
         lacking.retain(|finding| {
             left.contains(&finding.function) || !plan.computed.contains_key(&finding.function)
         });
-        plan.add(program, lacking.into_iter());
+        plan.add(program, lacking);
         // A wrong exception may be one that would keep tags.
         if exceptions.errors().is_empty() && plan.has_uncomputed_tag() {
             let mut kept = Kept::new(program, &hidden, files);
@@ -93,11 +96,7 @@ impl<'a> Plan<'a> {
     }
 
     /// Returns the findings whose tags it has refused. `compared` is the program that they come from.
-    fn add<'f, 'g>(
-        &mut self,
-        compared: &Program<'g>,
-        findings: impl Iterator<Item = &'f Finding<'g>>,
-    ) -> Vec<&'f Finding<'g>> {
+    fn add<'f>(&mut self, compared: &Program, findings: Vec<&'f Finding<'f>>) -> Vec<&'f Finding<'f>> {
         let mut refused = Vec::new();
         for finding in findings {
             if self.mode == Mode::Explain {
@@ -185,44 +184,23 @@ impl<'a> Plan<'a> {
 
     fn edits_of(&self, id: FunctionId) -> Edits {
         let mut tags = self.computed.get(&id).cloned().unwrap_or_default();
-        let source = self.program.source;
-        let cached = source
-            .attribute(&source.functions[id], "cached")
-            .filter(|_| self.program.reads.contains_key(&id));
         // All owned tags are written anew, so that they are wrapped as in a first run.
         let replaced = self.removed(id).zip(self.owned.get(&id));
         let mut removals = Vec::new();
         if let Some((removed, owned)) = replaced {
             tags.extend(owned.tags.iter().filter(|tag| !removed.contains(tag)).cloned());
-            removals
-                .extend(owned.text.iter().chain(owned.option.iter().filter(|_| tags.is_empty())).cloned());
+            removals.clone_from(&owned.text);
         }
-        let insertion = match cached {
-            Some(attribute) if row_loops::is_needed(attribute, &tags) => {
-                return if replaced.is_some() {
-                    row_loops::replace(attribute, &tags)
-                } else {
-                    row_loops::add(attribute, &tags)
-                };
-            }
-            Some(attribute) => insertions::for_read(attribute, &tags, &removals),
-            None if self.program.reads.contains_key(&id) => None,
-            None => insertions::for_write(self.program, &self.refusals.places, id, &tags, &removals),
-        };
-        Edits { removals, insertions: Vec::from_iter(insertion) }
+        if !self.program.reads.contains_key(&id) {
+            let insertion = insertions::for_write(self.program, &self.refusals.places, id, &tags, &removals);
+            return Edits { removals, insertions: Vec::from_iter(insertion) };
+        }
+        match self.program.cached_attribute(id) {
+            Some(attribute) if replaced.is_some() => reads::replace(attribute, &tags),
+            Some(attribute) => reads::add(attribute, &tags),
+            None => Edits::default(),
+        }
     }
-}
-
-/// The statements for which a function's own attribute closes a gap.
-fn answered(
-    program: &Program,
-    without_tags: &[Gap],
-    open: &BTreeSet<Place>,
-) -> BTreeSet<(FunctionId, FunctionId, usize)> {
-    let closed = without_tags
-        .iter()
-        .filter(|gap| program.has_attribute(gap.responsible) && !open.contains(&gap.place()));
-    closed.map(|gap| (gap.responsible, gap.write, gap.line)).collect()
 }
 
 /// Whether the write has a schema tag that is not owned, such as one with `when`. The user has chosen that

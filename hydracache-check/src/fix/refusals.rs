@@ -124,17 +124,13 @@ fn clock_of<'a>(program: &Program<'a>, id: FunctionId) -> Option<&'a str> {
     let has_closure = |id: FunctionId| {
         ttl(id).is_some_and(|ttl| ttl.trim_start_matches("move").trim_start().starts_with('|'))
     };
-    if has_closure(id) || read.follows.iter().all(|inner| program.reads[inner].uses.is_empty()) {
+    if has_closure(id) || !program.has_query(id) {
         return None;
     }
     let of_inner =
         read.follows.iter().filter(|&&inner| has_closure(inner)).find_map(|inner| program.reads[inner].clock);
     let inherits = || {
-        let all = program
-            .source
-            .attribute(&program.source.functions[id], "cached")
-            .map(options)
-            .unwrap_or_default();
+        let all = program.cached_attribute(id).map(options).unwrap_or_default();
         ttl(id).is_none() || all.iter().any(|option| option[0].to_string() == "inherit_ttl")
     };
     read.clock.or(of_inner.filter(|_| !inherits()))

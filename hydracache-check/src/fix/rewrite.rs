@@ -20,10 +20,13 @@ static CHANGED: Mutex<BTreeSet<PathBuf>> = Mutex::new(BTreeSet::new());
 
 const AGAIN: &str = "fix: run the test again";
 
+/// A part of a file.
+pub(super) type Text = Range<LineColumn>;
+
 /// What changes in one file. The positions are those of the old text.
 #[derive(Default)]
 pub(super) struct Edits {
-    pub(super) removals: Vec<Range<LineColumn>>,
+    pub(super) removals: Vec<Text>,
     pub(super) insertions: Vec<Insertion>,
 }
 
@@ -151,13 +154,8 @@ fn edited(text: &str, edits: &Edits) -> (String, Moved) {
         let start = offset_of(removal.start);
         let end = offset_of(removal.end);
         // An attribute takes the space after it along.
-        gone.extend(
-            start..if code[start..].starts_with('#') {
-                code.len() - code[end..].trim_start().len()
-            } else {
-                end
-            },
-        );
+        let is_attribute = code[start..].starts_with('#');
+        gone.extend(start..if is_attribute { code.len() - code[end..].trim_start().len() } else { end });
     }
     let line_of = |offset: usize| line_starts.partition_point(|start| *start <= offset);
     let joined = gone.iter().filter(|at| code.as_bytes()[**at] == b'\n');

@@ -9,7 +9,7 @@ use super::bindings::{Arguments, Binding, Bindings, Operands};
 use super::completion::{Completion, Task};
 use super::outcome::Outcome;
 use crate::schema::{Place, Schema};
-use crate::source::{FunctionId, ItemPath};
+use crate::source::{FunctionId, ItemPath, Source};
 
 pub(crate) type Names = BTreeSet<String>;
 
@@ -262,6 +262,14 @@ pub(crate) struct Effects {
 }
 
 impl Effects {
+    pub(crate) fn callees_named(&self, name: &str, source: &Source) -> impl Iterator<Item = FunctionId> {
+        self.callees.iter().copied().filter(move |&id| source.functions[id].name == name)
+    }
+
+    pub(crate) fn callees_and_passed(&self) -> impl Iterator<Item = FunctionId> {
+        self.callees.union(&self.passed).copied()
+    }
+
     pub(crate) fn doubts(&self) -> impl Iterator<Item = &Doubt> {
         self.statements.iter().flat_map(|statement| &statement.doubts)
     }

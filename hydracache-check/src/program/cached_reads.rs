@@ -5,11 +5,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use hydracache_runtime::check_support::{ReadLinks, Row};
 use hydracache_runtime::{CallSite, EntityDescriptor};
 
+use super::Program;
 use super::attributes::Attributes;
 use super::loops::tags_in_loops_of_read;
 use super::schema_tags::SchemaTags;
-use crate::model::effects::{Doubt, Effects, Use};
-use crate::source::{FunctionId, Source, reachable};
+use crate::model::effects::{Doubt, Use};
+use crate::source::{FunctionId, reachable};
 
 #[expect(clippy::struct_excessive_bools, reason = "independent facts")]
 pub(crate) struct Read<'a> {
@@ -20,7 +21,7 @@ pub(crate) struct Read<'a> {
     /// The function and its helpers, up to other cached functions.
     pub(crate) body: BTreeSet<FunctionId>,
     pub(crate) uses: Vec<&'a Use>,
-    /// What it may also use: see [`Effects::possible`].
+    /// What it may also use: see [`crate::model::effects::Effects::possible`].
     pub(crate) possible_uses: Vec<&'a Use>,
     /// A part of a query is not understood, so it may filter by any column.
     pub(crate) has_unknown_part: bool,
@@ -38,15 +39,10 @@ pub(crate) struct Read<'a> {
     pub(crate) has_tags_by_hand: bool,
 }
 
-pub(super) fn of<'a>(
-    source: &Source,
-    effects: &'a [Effects],
-    attributes: &Attributes,
-    tags: &SchemaTags,
-) -> BTreeMap<FunctionId, Read<'a>> {
-    let mut reads: BTreeMap<_, _> =
-        attributes.cached.keys().map(|&id| (id, Read::of(source, id, effects, attributes, tags))).collect();
-    for id in attributes.cached.keys() {
+pub(super) fn of<'a>(program: &Program<'a>) -> BTreeMap<FunctionId, Read<'a>> {
+    let cached = program.attributes.cached.keys();
+    let mut reads: BTreeMap<_, _> = cached.clone().map(|&id| (id, Read::of(program, id))).collect();
+    for id in cached {
         let follows = reachable([*id], |inner| reads[&inner].follows.clone());
         reads.entry(*id).and_modify(|read| read.follows = follows);
     }
@@ -54,24 +50,17 @@ pub(super) fn of<'a>(
 }
 
 impl<'a> Read<'a> {
-    fn of(
-        source: &Source,
-        id: FunctionId,
-        effects: &'a [Effects],
-        attributes: &Attributes,
-        schema_tags: &SchemaTags,
-    ) -> Self {
+    fn of(program: &Program<'a>, id: FunctionId) -> Self {
+        let Program { effects, ref attributes, .. } = *program;
         let site = attributes.cached[&id];
         let links = ReadLinks::of(site);
         let is_cached = |function: &FunctionId| attributes.cached.contains_key(function);
-        let callees =
-            |function: FunctionId| effects[function].callees.union(&effects[function].passed).copied();
 
         let mut follows: BTreeSet<_> = effects[id].shares_entries_of.into_iter().filter(is_cached).collect();
         let mut untracked = Vec::new();
         let mut body = reachable([id], |function| {
             let mut helpers = Vec::new();
-            for callee in callees(function) {
+            for callee in effects[function].callees_and_passed() {
                 if links.is_independent() || effects[function].untracked.contains(&callee) {
                     untracked.push(callee);
                 } else if is_cached(&callee) {
@@ -83,7 +72,7 @@ impl<'a> Read<'a> {
             helpers
         });
         // Nothing passes these invalidations on, so the queries behind such a call are the read's own.
-        body.extend(reachable(untracked, callees));
+        body.extend(reachable(untracked, |function| effects[function].callees_and_passed()));
 
         let in_order = [&id].into_iter().chain(body.iter().filter(|helper| **helper != id));
         let statements = in_order.flat_map(|&function| &effects[function].statements);
@@ -91,25 +80,21 @@ impl<'a> Read<'a> {
         let of_entity = uses.iter().find(|used| {
             attributes.entities_of_table(&used.table).any(|entity| Some(entity.entity()) == links.entity())
         });
-        let main_table = of_entity.or(uses.first()).map(|used| &*used.table);
-        let has_tags_by_hand = has_tags_by_hand(&links, schema_tags);
-        let possible_uses = possible_uses(&body, effects, attributes);
-        let clock = body.iter().find_map(|&function| effects[function].signs.clock.as_deref());
         let mut doubts = body.iter().flat_map(|&function| effects[function].doubts());
         Self {
+            site,
+            declared: declared_tags(program, id, &links),
+            possible_uses: possible_uses(program, &body),
             has_unknown_part: doubts.any(|doubt| matches!(doubt, Doubt::Read { .. })),
             has_loose_fragment: body.iter().any(|&function| effects[function].signs.has_loose_fragment),
-            site,
-            declared: declared_tags(source, id, &links),
+            clock: body.iter().find_map(|&function| effects[function].signs.clock.as_deref()),
+            main_table: of_entity.or(uses.first()).map(|used| &*used.table),
+            is_bare: false,
+            has_tags_by_hand: has_tags_by_hand(&links, &program.schema_tags),
             links,
             body,
             uses,
-            possible_uses,
-            clock,
             follows,
-            main_table,
-            is_bare: false,
-            has_tags_by_hand,
         }
     }
 
@@ -138,16 +123,19 @@ impl<'a> Read<'a> {
         !self.tags().is_empty() && !self.has_tags_by_hand
     }
 
+    pub(crate) fn setting(&self, name: &str) -> Option<&'static str> {
+        self.site.settings().iter().find(|(own, _)| *own == name).map(|(_, value)| *value)
+    }
+
     pub(crate) fn has_computed_tag(&self) -> bool {
         self.links.tags().contains(&None)
     }
 }
 
 /// The registry has the tags in a loop, but not its list.
-fn declared_tags(source: &Source, read: FunctionId, links: &ReadLinks) -> Vec<Option<String>> {
+fn declared_tags(program: &Program, read: FunctionId, links: &ReadLinks) -> Vec<Option<String>> {
     let mut tags: Vec<_> = links.tags().into_iter().map(|tag| tag.map(str::to_owned)).collect();
-    let attribute = source.attribute(&source.functions[read], "cached");
-    for (written, spelled) in attribute.map(tags_in_loops_of_read).unwrap_or_default() {
+    for (written, spelled) in program.cached_attribute(read).map(tags_in_loops_of_read).unwrap_or_default() {
         if let Some(tag) = tags.iter_mut().rfind(|tag| tag.as_ref() == Some(&written)) {
             *tag = Some(spelled);
         }
@@ -155,15 +143,12 @@ fn declared_tags(source: &Source, read: FunctionId, links: &ReadLinks) -> Vec<Op
     tags
 }
 
-fn possible_uses<'a>(
-    body: &BTreeSet<FunctionId>,
-    effects: &'a [Effects],
-    attributes: &Attributes,
-) -> Vec<&'a Use> {
+fn possible_uses<'a>(program: &Program<'a>, body: &BTreeSet<FunctionId>) -> Vec<&'a Use> {
+    let effects = program.effects;
     let own = || body.iter().map(|&id| &effects[id]);
-    let callees = |id: FunctionId| effects[id].callees.union(&effects[id].passed).copied();
+    let callees = |id: FunctionId| effects[id].callees_and_passed();
     // If an ambiguous call does mean a cached function, the cache follows that call.
-    let is_plain = |id: &FunctionId| !attributes.cached.contains_key(id);
+    let is_plain = |id: &FunctionId| !program.attributes.cached.contains_key(id);
     let ambiguous = own().flat_map(|own| &own.possible_callees).copied().filter(is_plain);
     let mut others = reachable(ambiguous, |id| callees(id).filter(is_plain));
     if own().any(|own| own.signs.spawns_value) {

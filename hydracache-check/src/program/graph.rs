@@ -9,6 +9,8 @@ use crate::source::{FunctionId, Source, reachable};
 
 pub(crate) struct Graph {
     pub(crate) callers: Vec<Vec<FunctionId>>,
+    /// The inverse of `callers`.
+    pub(super) callees: Vec<Vec<FunctionId>>,
     /// Functions that may run without one of their known callers, such as handlers.
     pub(crate) entry_points: BTreeSet<FunctionId>,
     /// For each function, those whose invalidations count for it.
@@ -55,16 +57,16 @@ impl Graph {
             let own = (0..effects.len()).filter(|&id| effects[id].statements.iter().any(is_wanted));
             reachable(own, |id| callers[id].clone())
         };
-        let writing = with_callers(|statement| {
-            !statement.changes.is_empty()
-                || statement
-                    .doubts
-                    .iter()
-                    .any(|doubt| matches!(doubt, Doubt::Write { .. } | Doubt::UnknownArgument { .. }))
-        });
+        let writing = with_callers(may_write);
         let querying = with_callers(|_| true);
-        let mut graph =
-            Self { callers, entry_points, invalidating: Vec::new(), writing, querying, decorators };
+        let mut callees = vec![Vec::new(); effects.len()];
+        for (callee, callers) in callers.iter().enumerate() {
+            for &caller in callers {
+                callees[caller].push(callee);
+            }
+        }
+        let invalidating = vec![Vec::new(); effects.len()];
+        let mut graph = Self { callers, callees, entry_points, invalidating, writing, querying, decorators };
         graph.add_uncalled();
         graph.add_invalidating(source, effects, attributes);
         graph
@@ -72,13 +74,8 @@ impl Graph {
 
     /// Adds the functions without a caller, and those in a cycle that nothing else calls.
     fn add_uncalled(&mut self) {
-        let all = 0..self.callers.len();
-        let mut callees = vec![Vec::new(); all.len()];
-        for callee in all.clone() {
-            self.callers[callee].iter().for_each(|&caller| callees[caller].push(callee));
-        }
-        self.entry_points.extend(all.filter(|&id| self.callers[id].is_empty()));
-        let called = reachable(self.entry_points.clone(), |id| callees[id].clone());
+        self.entry_points.extend((0..self.callers.len()).filter(|&id| self.callers[id].is_empty()));
+        let called = reachable(self.entry_points.clone(), |id| self.callees[id].clone());
         for &function in self.writing.difference(&called) {
             if reachable(self.callers[function].clone(), |id| self.callers[id].clone()).contains(&function) {
                 self.entry_points.insert(function);
@@ -89,7 +86,6 @@ impl Graph {
     /// A helper that only invalidates counts for its callers. Another write does not, because it may run
     /// first, or in another branch. Nor does a flush or a listener that `main` starts.
     fn add_invalidating(&mut self, source: &Source, effects: &[Effects], attributes: &Attributes) {
-        self.invalidating = vec![Vec::new(); effects.len()];
         for &helper in attributes.writes.keys() {
             let helped = reachable([helper], |id| {
                 let is_helper = !self.writing.contains(&id) && !attributes.cached.contains_key(&id);
@@ -103,6 +99,11 @@ impl Graph {
             }
         }
     }
+}
+
+fn may_write(statement: &Statement) -> bool {
+    let is_write = |doubt: &Doubt| matches!(doubt, Doubt::Write { .. } | Doubt::UnknownArgument { .. });
+    !statement.changes.is_empty() || statement.doubts.iter().any(is_write)
 }
 
 /// For each method, the functions with a call that may mean it.
@@ -134,10 +135,8 @@ fn route_through_decorators(
             outer.name == inner.name && outer.of_trait == inner.of_trait && attributes.writes.contains_key(id)
         });
         callers.retain(|caller| {
-            let called = decorators
-                .iter()
-                .copied()
-                .find(|id| !decorators.contains(caller) && effects[*caller].callees.contains(id));
+            let is_called = |id: &&FunctionId| effects[*caller].callees.contains(id);
+            let called = decorators.iter().find(is_called).filter(|_| !decorators.contains(caller));
             used.extend(called);
             called.is_none()
         });

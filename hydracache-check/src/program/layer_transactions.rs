@@ -43,32 +43,20 @@ pub(super) fn handlers(source: &Source, effects: &[Effects], graph: &Graph) -> B
 
 /// Whether the function or a callee runs a query on this parameter.
 fn is_queried(source: &Source, effects: &[Effects], function: FunctionId, position: usize) -> bool {
-    let mut seen = BTreeSet::new();
-    let mut waiting = vec![(function, position)];
-    while let Some((id, position)) = waiting.pop() {
-        if !seen.insert((id, position)) {
-            continue;
+    let shared = |id: FunctionId| &effects[id].completion.transaction.shared;
+    let parameters = reachable([(function, position)], |(id, position)| {
+        let mut lent = Vec::new();
+        for (_, name, at) in shared(id).lends.iter().filter(|(own, ..)| *own == position) {
+            lent.extend(effects[id].callees_named(name, source).map(|callee| (callee, *at)));
         }
-        let shared = &effects[id].completion.transaction.shared;
-        let callees = |name: &str| -> Vec<_> {
-            effects[id]
-                .callees
-                .iter()
-                .copied()
-                .filter(|&callee| source.functions[callee].name == name)
-                .collect()
-        };
+        lent
+    });
+    parameters.into_iter().any(|(id, position)| {
         let is_query = |query: &QueryOn| match &query.lines {
             Some(lines) => effects[id].statements.iter().any(|statement| lines.contains(&statement.line)),
             // The program's own `execute` is not a driver's.
-            None => callees(&query.method).is_empty(),
+            None => effects[id].callees_named(&query.method, source).next().is_none(),
         };
-        if shared.queries.iter().any(|query| query.parameter == position && is_query(query)) {
-            return true;
-        }
-        for (_, name, at) in shared.lends.iter().filter(|(own, ..)| *own == position) {
-            waiting.extend(callees(name).into_iter().map(|callee| (callee, *at)));
-        }
-    }
-    false
+        shared(id).queries.iter().any(|query| query.parameter == position && is_query(query))
+    })
 }

@@ -36,7 +36,7 @@ impl Calls {
     pub(super) fn of(source: &Source, effects: &[Effects]) -> Self {
         let mut users = possible_callers(source, effects);
         for (user, own) in effects.iter().enumerate() {
-            own.callees.union(&own.passed).for_each(|&used| users[used].push(user));
+            own.callees_and_passed().for_each(|used| users[used].push(user));
         }
         Self { users, routes: RefCell::default(), known: RefCell::default() }
     }
@@ -64,11 +64,8 @@ impl Program<'_> {
             let has_uuid = values.iter().any(|value| value.conversion == Some(Conversion::UuidToText));
             let lacks_feature = has_uuid && !self.schema.manifests.enable_uuid();
             let is_hidden = self.effects[function].hides_result && values.iter().any(Value::is_result);
-            if !binding.is_exact
-                || lacks_feature
-                || is_hidden
-                || !values.iter().all(Value::is_id_for_attribute)
-            {
+            let are_ids = values.iter().all(Value::is_id_for_attribute);
+            if !binding.is_exact || lacks_feature || is_hidden || !are_ids {
                 return None;
             }
             ids.extend(values.iter().cloned());
@@ -97,17 +94,12 @@ impl Program<'_> {
         }
         // A recursive call finds this answer, because it may pass any value.
         self.calls.known.borrow_mut().insert(question.clone(), None);
-        let answer = self.collect_values(function, binding, needs).map(Rc::new);
+        let answer = self.collect_values(function, binding, needs);
         self.calls.known.borrow_mut().insert(question, answer.clone());
         answer
     }
 
-    fn collect_values(
-        &self,
-        function: FunctionId,
-        binding: &Binding,
-        needs: Needs,
-    ) -> Option<BTreeSet<Value>> {
+    fn collect_values(&self, function: FunctionId, binding: &Binding, needs: Needs) -> Option<Values> {
         let module = &self.source.modules[self.source.functions[function].module].path;
         let is_visible = |value: &Value| module.starts_with(&value.visible_in);
         let mut values = BTreeSet::new();
@@ -137,7 +129,7 @@ impl Program<'_> {
                 }
             }
         }
-        (!values.is_empty() && values.iter().all(is_visible)).then_some(values)
+        (!values.is_empty() && values.iter().all(is_visible)).then(|| Rc::new(values))
     }
 }
 

@@ -7,10 +7,8 @@ use crate::program::Program;
 
 pub(crate) fn tables(program: &Program) -> BTreeMap<String, BTreeSet<String>> {
     let mut all = BTreeMap::<_, BTreeSet<_>>::new();
-    for (id, effects) in program.effects.iter().enumerate() {
-        for statement in &effects.statements {
-            all.entry(program.names.shortest(id)).or_default().extend(facts(statement));
-        }
+    for (id, statement) in program.statements() {
+        all.entry(program.names.shortest(id)).or_default().extend(facts(statement));
     }
     all
 }

@@ -18,11 +18,8 @@ fn advice_for(program: &Program, gap: &Gap) -> Option<String> {
     let trigger =
         program.schema.triggers.iter().find(|own| own.name == name && own.on_update_of.contains(ALL))?;
     let used = columns_of(trigger, program.schema)?;
-    let statements = program.effects[gap.write].statements.iter().filter(|own| own.line == gap.line);
-    let mut causes = statements
-        .flat_map(|own| &own.changes)
-        .filter(|own| own.table == trigger.table && own.made_by.is_none())
-        .peekable();
+    let causes = gap.changes_of_statement(program);
+    let mut causes = causes.filter(|own| own.table == trigger.table && own.made_by.is_none()).peekable();
     causes.peek()?;
     causes.all(|cause| matches!(&cause.kind, Kind::Update(set) if !overlap(set, &used))).then(|| {
         format!(

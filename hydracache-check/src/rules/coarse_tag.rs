@@ -2,9 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{counted, join};
+use super::{Run, counted, join};
 use crate::comparison::{Loss, Reason};
-use crate::fix::Plan;
 use crate::program::Program;
 use crate::source::{FunctionId, read_text};
 
@@ -15,8 +14,8 @@ const FILTER_ADVICE: &str =
     "if the callers of a write know the value that its row has, pass it and add it to the filter";
 
 /// Empty if no read is coarse.
-pub(crate) fn count(program: &Program, plan: &Plan) -> String {
-    match coarse_reads(program, plan).count() {
+pub(crate) fn count(run: &Run) -> String {
+    match coarse_reads(run).count() {
         0 => String::new(),
         count => format!(
             "{} with coarse tags: `HYDRACACHE_CHECK=explain cargo test` says why [coarse_tag]",
@@ -26,41 +25,37 @@ pub(crate) fn count(program: &Program, plan: &Plan) -> String {
 }
 
 /// `.bind(name.to_lowercase())`, where an id needs the argument itself.
-pub(crate) fn explain(program: &Program, plan: &Plan) -> String {
-    let mut lines: Vec<_> =
-        coarse_reads(program, plan).flat_map(|read| explain_read(program, plan, read)).collect();
+pub(crate) fn explain(run: &Run) -> String {
+    let mut lines: Vec<_> = coarse_reads(run).flat_map(|read| explain_read(run, read)).collect();
     if lines.is_empty() {
         return "no read has coarse tags".to_owned();
     }
-    if plan.losses.iter().any(|loss| matches!(loss.reason, Reason::NotInFilter(_))) {
+    if run.plan.losses.iter().any(|loss| matches!(loss.reason, Reason::NotInFilter(_))) {
         lines.push(FILTER_ADVICE.to_owned());
     }
     lines.push(ADVICE.to_owned());
     lines.join("\n")
 }
 
-fn explain_read(program: &Program, plan: &Plan, read: FunctionId) -> Vec<String> {
-    let name = |id: FunctionId| format!("`{}`", program.names.shortest(id));
-    let writes = emptying_writes(program, plan, read);
+fn explain_read(run: &Run, read: FunctionId) -> Vec<String> {
+    let Run { program, plan, .. } = *run;
+    let name = run.quoted(read);
+    let writes = emptying_writes(run, read);
     if writes.is_empty() {
-        return vec![format!(
-            "{} has a coarse tag, but no known write invalidates it [coarse_tag]",
-            name(read)
-        )];
+        return vec![format!("{name} has a coarse tag, but no known write invalidates it [coarse_tag]")];
     }
-    let names: BTreeSet<_> = writes.keys().copied().map(name).collect();
-    let mut lines =
-        vec![format!("{} reloads all its entries after {} [coarse_tag]", name(read), join(names, ", "))];
+    let names: BTreeSet<_> = writes.keys().map(|&write| run.quoted(write)).collect();
+    let mut lines = vec![format!("{name} reloads all its entries after {} [coarse_tag]", join(names, ", "))];
 
     let losses: Vec<_> =
         plan.losses.iter().filter(|loss| loss.read == read && writes.contains_key(&loss.write)).collect();
     let reasons: BTreeSet<_> = losses.iter().map(|loss| (loss.place, words_for(program, loss))).collect();
     for ((function, line), words) in reasons {
-        lines.push(format!("  {}:{line}: in {}, {words}", program.file_of(function), name(function)));
+        lines.push(format!("  {}:{line}: in {}, {words}", program.file_of(function), run.quoted(function)));
     }
     let mut sharing = BTreeMap::<_, BTreeSet<_>>::new();
     for (&write, target) in writes.iter().filter(|(id, _)| losses.iter().all(|loss| loss.write != **id)) {
-        sharing.entry(target).or_default().insert(name(write));
+        sharing.entry(target).or_default().insert(run.quoted(write));
     }
     for (target, names) in sharing {
         lines.push(format!("  it shares `{target}` with {}", join(names, ", ")));
@@ -69,16 +64,17 @@ fn explain_read(program: &Program, plan: &Plan, read: FunctionId) -> Vec<String>
 }
 
 /// A read with only one entry has nothing to lose.
-fn coarse_reads<'a>(program: &'a Program, plan: &'a Plan) -> impl Iterator<Item = FunctionId> {
-    program.reads.iter().filter_map(|(&id, read)| {
+fn coarse_reads(run: &Run) -> impl Iterator<Item = FunctionId> {
+    run.program.reads.iter().filter_map(|(&id, read)| {
         let has_entries = read.site.key_template().contains('{');
-        let is_coarse = plan.tags_of(id).iter().any(|tag| !tag.contains(':'));
+        let is_coarse = run.plan.tags_of(id).iter().any(|tag| !tag.contains(':'));
         (has_entries && is_coarse && !read.has_tags_by_hand).then_some(id)
     })
 }
 
 /// Each write after which the read may have no entry left, and the tag or target that does that.
-fn emptying_writes<'a>(program: &Program, plan: &'a Plan, read: FunctionId) -> BTreeMap<FunctionId, &'a str> {
+fn emptying_writes<'a>(run: &Run<'a>, read: FunctionId) -> BTreeMap<FunctionId, &'a str> {
+    let Run { program, plan, .. } = *run;
     let own = &program.reads[&read];
     let of_read: BTreeSet<_> = own.follows.iter().flat_map(|&id| plan.tags_of(id)).collect();
     let is_wildcard_of =
@@ -94,9 +90,8 @@ fn emptying_writes<'a>(program: &Program, plan: &'a Plan, read: FunctionId) -> B
         let mut targets =
             attributes.filter(|attribute| own.links.is_target_of(attribute)).flat_map(|own| own.targets());
         let all = targets.find(|target| target.starts_with("all(") && target.ends_with(&end_of_target));
-        writes.extend(
-            plan.tags_of(write).into_iter().find(empties).or(all.copied()).map(|target| (write, target)),
-        );
+        let target = plan.tags_of(write).into_iter().find(empties).or(all.copied());
+        writes.extend(target.map(|target| (write, target)));
     }
     writes
 }

@@ -23,7 +23,7 @@ pub(crate) fn exception(run: &Run, finding: &Finding) -> String {
     for gap in &finding.gaps {
         let Kind::Update(set) = &gap.concern.change.kind else { continue };
         columns.extend(set.iter().map(|column| format!("{}.{column}", gap.concern.change.table)));
-        let read = gap.owner(run.program);
+        let read = gap.concern.owner;
         if run.program.reads[&read].site.ttl().is_none() {
             endless.insert(run.quoted(read));
         }

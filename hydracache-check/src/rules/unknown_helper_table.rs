@@ -10,19 +10,17 @@ use crate::source::FunctionId;
 /// `discard(other::load())`, with `fn discard<R: ModelTrait>(row: R)`.
 pub(super) fn failures<'a>(run: &Run<'a>) -> Vec<Failure<'a>> {
     let mut failures = Vec::new();
-    for (id, effects) in run.program.effects.iter().enumerate() {
-        for statement in &effects.statements {
-            let [Doubt::UnknownArgument { helpers }] = &statement.doubts[..] else { continue };
-            if ![id].iter().chain(helpers).any(|&function| run.allows(&Allowed::Write(function))) {
-                let name = run.name(id);
-                let text = format!(
-                    "`{name}` writes through `{}`, but the table that it passes is unknown\n  \
-                     fix: pass a variable whose type is written out, or name the entity as a type argument\n  \
-                     or: check its invalidations yourself, and add `.allow_write({name:?}, \"why\")`",
-                    run.name(helpers[0])
-                );
-                failures.push(run.at_line(id, statement.line, text));
-            }
+    for (id, statement) in run.program.statements() {
+        let [Doubt::UnknownArgument { helpers }] = &statement.doubts[..] else { continue };
+        if ![id].iter().chain(helpers).any(|&function| run.allows(&Allowed::Write(function))) {
+            let name = run.name(id);
+            let text = format!(
+                "`{name}` writes through `{}`, but the table that it passes is unknown\n  \
+                 fix: pass a variable whose type is written out, or name the entity as a type argument\n  \
+                 or: check its invalidations yourself, and add `.allow_write({name:?}, \"why\")`",
+                run.name(helpers[0])
+            );
+            failures.push(run.at_line(id, statement.line, text));
         }
     }
     failures

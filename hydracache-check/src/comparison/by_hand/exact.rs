@@ -27,10 +27,7 @@ enum Version {
 
 impl Choice<'_> {
     pub(super) fn exact(&self) -> Option<Vec<String>> {
-        if let Some(tags) = self.corrected_tags() {
-            return Some(tags);
-        }
-        if let Some(tags) = self.tags_of_returned_rows() {
+        if let Some(tags) = self.corrected_tags().or_else(|| self.tags_of_returned_rows()) {
             return Some(tags);
         }
         // A list with a limit also depends on rows that it does not contain, so its own tag is the safer one.
@@ -74,7 +71,7 @@ impl Choice<'_> {
         let mut tags = Vec::new();
         for used in &concern.uses {
             let (_, key) = row_tags::key_of(self.program, concern.read, used)?;
-            let link = row_tags::link(self.program, concern.read, used, *responsible, &concern.change)?;
+            let link = row_tags::link(self.program, concern, used, *responsible)?;
             let mut templates = self.tags.iter().filter_map(|tag| Template::of(tag));
             let template = templates.find(|template| template.refers_to(&key))?;
             if link.tags.of_read.len() > 1 {
@@ -116,7 +113,7 @@ impl Choice<'_> {
             let selections = Selection::all_of(self.program, self.gap.concern.read, used);
             let templates = self.tags.iter().filter_map(|tag| Template::of(tag));
             let mut templates =
-                templates.filter(|template| !template.is_from_value_of(self.program.source, self.id));
+                templates.filter(|template| !template.is_from_value_of(self.program, self.id));
             let (template, column, selection) = templates.find_map(|template| {
                 match selections.iter().find(|selection| template.refers_to(&selection.argument)) {
                     Some(selection) => Some((template, selection.column, Some(selection))),
@@ -200,8 +197,7 @@ impl Choice<'_> {
 
     /// The write knows the ids of its own rows, but not those in the middle of a cascade.
     fn changes_directly(&self, table: &str) -> bool {
-        let statements = self.program.effects[self.gap.write].statements.iter();
-        let mut changes = statements.filter(|own| own.line == self.gap.line).flat_map(|own| &own.changes);
+        let mut changes = self.gap.changes_of_statement(self.program);
         changes.any(|change| change.table == table && change.cascade_of.is_none())
     }
 }

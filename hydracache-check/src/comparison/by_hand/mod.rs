@@ -28,9 +28,9 @@ pub(crate) enum Fix {
     NewTag { read: FunctionId, tag: String },
 }
 
-/// The exact fix if there is one, and then a coarse one.
-pub(crate) fn fixes(program: &Program, gap: &Gap) -> Vec<Fix> {
-    let id = gap.owner(program);
+/// The exact fix if there is one, and a coarse one.
+pub(crate) fn fixes(program: &Program, gap: &Gap) -> (Option<Fix>, Fix) {
+    let id = gap.concern.owner;
     let read = &program.reads[&id];
     let choice = Choice {
         program,
@@ -48,7 +48,7 @@ pub(crate) fn fixes(program: &Program, gap: &Gap) -> Vec<Fix> {
         (None, Fix::AllEntries { .. } | Fix::NewTag { .. }) => choice.namesake(),
         (None, _) => None,
     };
-    finer.into_iter().chain([coarse]).collect()
+    (finer, coarse)
 }
 
 struct Choice<'a> {

@@ -1,7 +1,6 @@
 //! The tags of both sides.
 
-use std::collections::BTreeSet;
-
+use super::selection::Ids;
 use crate::model::bindings::Value;
 
 /// The tags that make a write invalidate one use of a table.
@@ -16,7 +15,7 @@ impl Link {
     }
 
     /// A write that ends without its result invalidates `posts.id:?`, so the read gets that too.
-    pub(crate) fn exact(name: &str, of_read: &Value, of_write: &BTreeSet<Value>) -> Self {
+    pub(crate) fn exact(name: &str, of_read: &Value, of_write: &Ids) -> Self {
         let tag = |id: &Value| format!("{name}:{{{}}}", id.placeholder());
         let for_lost_id = of_write.iter().any(Value::is_result).then(|| format!("{name}:?"));
         Self {

@@ -1,10 +1,9 @@
 //! The tags of the rows that a read returns, such as `posts.id:{result.*.id}`. They serve a write that knows
 //! the key of its row, but not the column that the read selects by.
 
-use std::collections::BTreeSet;
-
 use super::link::Link;
-use super::selection::{Column, Selection, is_plain_name};
+use super::selection::{Column, Ids, Selection, is_plain_name};
+use crate::comparison::concern::Concern;
 use crate::model::bindings::Value;
 use crate::model::effects::{Change, Kind, ReturnedRows, Use, overlap};
 use crate::program::{Program, column_tag};
@@ -14,7 +13,7 @@ use crate::source::options::{is_named, options};
 pub(crate) struct RowLink {
     pub(crate) tags: Link,
     /// The keys of the changed rows.
-    pub(crate) row_ids: BTreeSet<Value>,
+    pub(crate) row_ids: Ids,
 }
 
 /// What a change can do to a result, apart from changing or removing the rows that it contains.
@@ -28,13 +27,8 @@ enum Reach {
 }
 
 /// `None` if the tags of the rows do not cover the change, as `write` knows it.
-pub(crate) fn link<'a>(
-    program: &Program<'a>,
-    read: FunctionId,
-    used: &'a Use,
-    write: FunctionId,
-    change: &Change,
-) -> Option<RowLink> {
+pub(crate) fn link(program: &Program, concern: &Concern, used: &Use, write: FunctionId) -> Option<RowLink> {
+    let Concern { read, ref change, .. } = *concern;
     let reach = reach_of(change, used.rows.as_ref()?);
     let (name, key) = key_of(program, read, used).filter(|_| reach != Reach::AnyRow)?;
     let row_ids = Column { program, write, change, name, like: &key }.old_ids()?;
@@ -54,10 +48,9 @@ pub(crate) fn key_of<'a>(program: &Program<'a>, read: FunctionId, used: &Use) ->
     let [name] = &program.schema.tables.get(&used.table)?.key[..] else { return None };
     let binding = used.rows.as_ref()?.columns.get(name)?;
     // The entries of a bulk read are parts of its result.
-    let attribute = program.source.attribute(&program.source.functions[read], "cached")?;
-    let is_bulk = options(attribute).iter().any(|option| is_named(option, "bulk"));
+    let is_bulk = options(program.cached_attribute(read)?).iter().any(|option| is_named(option, "bulk"));
     // A cached error would depend on every tag.
-    let caches_errors = program.reads[&read].site.settings().iter().any(|(name, _)| *name == "errors");
+    let caches_errors = program.reads[&read].setting("errors").is_some();
     if is_bulk || caches_errors || program.owner_of_entries(read) != read || !is_plain_name(name) {
         return None;
     }

@@ -3,12 +3,15 @@
 use std::collections::BTreeSet;
 
 use super::template::Template;
-use crate::comparison::certainty::Certainty;
+use crate::comparison::concern::Concern;
 use crate::comparison::lookups::absence_of;
 use crate::model::bindings::{Binding, Conversion, Id, Type, Value};
 use crate::model::effects::{Change, Kind, Use};
 use crate::program::{Program, column_tag};
 use crate::source::FunctionId;
+
+/// What a write has for a column of its rows.
+pub(crate) type Ids = BTreeSet<Value>;
 
 /// A column that must equal one argument of a cached function.
 #[expect(clippy::struct_excessive_bools, reason = "independent facts")]
@@ -40,12 +43,11 @@ impl<'a> Selection<'a> {
                 && !argument.is_in_list()
                 && program.schema.has_column(&used.table, column)
             {
-                let is_exact = binding.is_exact && argument.of_type.id().is_some();
                 selections.push(Self {
                     table: &used.table,
                     column,
                     argument: argument.clone(),
-                    is_exact,
+                    is_exact: binding.is_exact && argument.of_type.id().is_some(),
                     by_key: used.by_key,
                     is_lenient: binding.is_lenient || argument.conversion.is_some(),
                     may_be_widened: binding.is_lenient && program.reads[&read].has_loose_fragment,
@@ -109,12 +111,7 @@ impl<'a> Selection<'a> {
 
     /// What `write` has for each value of the column in the changed rows. `None` if one is unknown, or may
     /// give another tag than the read's argument.
-    pub(crate) fn ids_in(
-        &self,
-        program: &Program,
-        write: FunctionId,
-        change: &Change,
-    ) -> Option<BTreeSet<Value>> {
+    pub(crate) fn ids_in(&self, program: &Program, write: FunctionId, change: &Change) -> Option<Ids> {
         let column = Column { program, write, change, name: self.column, like: &self.argument };
         match change.kind {
             _ if !self.is_exact => None,
@@ -131,19 +128,12 @@ impl<'a> Selection<'a> {
         column_tag(self.table, self.column)
     }
 
-    /// `posts.id:?`, if the read needs it. A write that fails or is cancelled may still commit. It then has
+    /// Whether the read needs `posts.id:?`. A write that fails or is cancelled may still commit. It then has
     /// no id for `posts.id:{result}`, and invalidates this tag instead.
-    pub(crate) fn tag_for_lost_id(
-        &self,
-        program: &Program,
-        read: FunctionId,
-        change: &Change,
-        ids: &BTreeSet<Value>,
-        certainty: Certainty,
-    ) -> Option<String> {
-        let is_unaffected =
-            self.by_key && change.kind == Kind::Insert && !certainty.counts(absence_of(program, read));
-        (ids.iter().any(Value::is_result) && !is_unaffected).then(|| format!("{}:?", self.coarse_tag()))
+    pub(crate) fn needs_tag_for_lost_id(&self, program: &Program, concern: &Concern, ids: &Ids) -> bool {
+        let is_new_key = self.by_key && concern.change.kind == Kind::Insert;
+        let is_unaffected = is_new_key && !concern.certainty.counts(absence_of(program, concern.read));
+        ids.iter().any(Value::is_result) && !is_unaffected
     }
 
     pub(crate) fn tag_for(&self, id: &Value) -> String {
@@ -167,12 +157,12 @@ pub(crate) struct Column<'c, 'a> {
 
 impl Column<'_, '_> {
     /// A result has only the new value of a column that the change sets.
-    pub(crate) fn old_ids(&self) -> Option<BTreeSet<Value>> {
+    pub(crate) fn old_ids(&self) -> Option<Ids> {
         let returned = self.change.returned.get(self.name).filter(|_| !self.change.sets(self.name));
         self.ids_of(self.change.before.get(self.name)).or_else(|| self.ids_of(returned))
     }
 
-    pub(crate) fn new_ids(&self) -> Option<BTreeSet<Value>> {
+    pub(crate) fn new_ids(&self) -> Option<Ids> {
         if !self.change.sets(self.name) {
             return self.old_ids();
         }
@@ -180,7 +170,7 @@ impl Column<'_, '_> {
             .or_else(|| self.ids_of(self.change.returned.get(self.name)))
     }
 
-    fn ids_of(&self, binding: Option<&Binding>) -> Option<BTreeSet<Value>> {
+    fn ids_of(&self, binding: Option<&Binding>) -> Option<Ids> {
         let ids = self.program.ids_in(self.write, &[binding?])?;
         // In the registry, the tag in a loop would look like one with that argument.
         let function = &self.program.source.functions[self.write];

@@ -1,8 +1,9 @@
 //! A tag with one placeholder.
 
 use crate::model::bindings::{RESULT, Value};
+use crate::program::Program;
 use crate::source::options::{accepts_tags, is_loop, options};
-use crate::source::{Function, FunctionId, Searchable, Source, name_of, strings_in};
+use crate::source::{Function, FunctionId, Searchable, name_of, strings_in};
 
 /// `user:{id}:orders` has `user:`, `id` and `:orders`.
 #[derive(Clone, Copy)]
@@ -46,15 +47,15 @@ impl<'a> Template<'a> {
 
     /// Whether a read with this tag takes the id from `result`. The parameter of a closure may have that name
     /// too, but a closure's `None` depends on every tag.
-    pub(crate) fn is_from_value_of(self, source: &Source, read: FunctionId) -> bool {
-        let function = &source.functions[read];
-        let Some(attribute) = source.attribute(function, "cached") else { return false };
+    pub(crate) fn is_from_value_of(self, program: &Program, read: FunctionId) -> bool {
+        let Some(attribute) = program.cached_attribute(read) else { return false };
         let is_in_loop = options(attribute).iter().filter(|option| is_loop(option)).any(|option| {
             let strings = strings_in(option.iter().cloned().collect());
             option.iter().any(|token| token.to_string() == RESULT)
                 && strings.iter().any(|tag| tag.value() == self.with(self.placeholder))
         });
-        let has_namesake = Self { placeholder: RESULT, ..self }.is_argument_of(function);
+        let has_namesake =
+            Self { placeholder: RESULT, ..self }.is_argument_of(&program.source.functions[read]);
         (self.path().next() == Some(RESULT) || is_in_loop) && accepts_tags(attribute) && !has_namesake
     }
 

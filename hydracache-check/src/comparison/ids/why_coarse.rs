@@ -43,17 +43,23 @@ pub(crate) enum Reason {
     Unknown(String),
 }
 
+#[derive(Clone, Copy, PartialEq)]
+enum Lost {
+    OldValue,
+    NewValue,
+}
+
 type Found = ((FunctionId, usize), Reason);
 
 pub(crate) fn losses<'a>(program: &Program<'a>, gaps: &[&Gap<'a>]) -> Vec<Loss> {
     let mut all = Vec::new();
-    for gap in gaps.iter().filter(|gap| !program.reads[&gap.owner(program)].has_tags_by_hand) {
+    for gap in gaps.iter().filter(|gap| !gap.has_tags_by_hand(program)) {
         let coarse =
             gap.concern.uses.iter().filter(|used| written::tags_for(program, gap, used).exact.is_none());
         for used in coarse {
             let found = [of_selection(program, gap, used)].into_iter().chain(of_rows(program, gap, used));
             all.extend(found.map(|(place, reason)| Loss {
-                read: gap.owner(program),
+                read: gap.concern.owner,
                 write: gap.responsible,
                 place,
                 table: used.table.clone(),
@@ -77,7 +83,7 @@ fn of_selection<'a>(program: &Program<'a>, gap: &Gap, used: &'a Use) -> Found {
             let name = selection.column;
             let column = Column { program, write: gap.responsible, change, name, like: &selection.argument };
             let lacks_only_new = change.kind == Kind::Insert || column.old_ids().is_some();
-            of_write(program, gap, name, lacks_only_new)
+            of_write(program, gap, name, if lacks_only_new { Lost::NewValue } else { Lost::OldValue })
         }
     }
 }
@@ -100,7 +106,7 @@ fn of_rows<'a>(program: &Program<'a>, gap: &Gap, used: &'a Use) -> Option<Found>
         (true, _, Some(keeper)) => Some((start_of(program, keeper), Reason::Secret(key.clone()))),
         (true, ..) if program.reads[&read].has_unknown_part => Some((place, Reason::UnknownPart)),
         (true, None, _) => Some((place, Reason::NotReturned(key.clone()))),
-        (false, Some(_), _) if is_attempted => Some(of_write(program, gap, key, false)),
+        (false, Some(_), _) if is_attempted => Some(of_write(program, gap, key, Lost::OldValue)),
         _ => None,
     }
 }
@@ -127,11 +133,11 @@ fn of_read<'a>(program: &Program<'a>, read: FunctionId, used: &'a Use) -> Found 
     (place, reason)
 }
 
-fn of_write(program: &Program, gap: &Gap, column: &str, is_new: bool) -> Found {
+fn of_write(program: &Program, gap: &Gap, column: &str, lost: Lost) -> Found {
     let change = &gap.concern.change;
     let name = column.to_owned();
     let knows_key = program.schema.key_of(&change.table).is_some_and(|key| change.before.contains_key(key));
-    let binding = if is_new { change.after.get(column) } else { change.before.get(column) };
+    let binding = if lost == Lost::NewValue { change.after.get(column) } else { change.before.get(column) };
     let reason = match (binding, change.refused.get(column)) {
         (Some(binding), _) if program.values_in(gap.responsible, binding).is_none() => {
             return (start_of(program, gap.responsible), Reason::NotPassed(name));
@@ -141,7 +147,7 @@ fn of_write(program: &Program, gap: &Gap, column: &str, is_new: bool) -> Found {
         }
         (Some(binding), _) if !binding.values.iter().any(|value| value.is_result()) => Reason::Inexact(name),
         (None, Some(code)) => binds(program, gap.write, code),
-        (None, None) if !is_new && knows_key => Reason::NotInFilter(name),
+        (None, None) if lost == Lost::OldValue && knows_key => Reason::NotInFilter(name),
         _ => Reason::Unknown(name),
     };
     ((gap.write, gap.line), reason)

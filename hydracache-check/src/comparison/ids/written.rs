@@ -31,14 +31,15 @@ pub(crate) fn tags_for<'a>(program: &Program<'a>, gap: &Gap, used: &'a Use) -> C
     let by_rows = match &ids {
         Some(ids) if !ids.iter().any(Value::is_result) => None,
         _ if !row_tags::are_safe(program, read, used) => None,
-        _ => row_tags::link(program, read, used, gap.responsible, change),
+        _ => row_tags::link(program, &gap.concern, used, gap.responsible),
     };
     match (selection, ids, by_rows) {
         (_, ids, Some(link)) if ids.is_none() || !link.row_ids.iter().any(Value::is_result) => {
             Choice { coarse, exact: Some(link.tags), is_by_rows: true }
         }
         (Some(selection), Some(ids), _) => {
-            let for_lost_id = selection.tag_for_lost_id(program, read, change, &ids, gap.concern.certainty);
+            let for_lost_id =
+                selection.needs_tag_for_lost_id(program, &gap.concern, &ids).then(|| format!("{coarse}:?"));
             let of_read = for_lost_id.into_iter().chain([selection.tag_for(&selection.argument)]).collect();
             let of_write = ids.iter().map(|id| selection.tag_for(id)).collect();
             Choice { coarse, exact: Some(Link { of_write, of_read }), is_by_rows: false }

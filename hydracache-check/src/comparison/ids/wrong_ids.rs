@@ -20,21 +20,21 @@ pub(crate) struct OtherId {
     pub(crate) may_be_equal: bool,
 }
 
-impl Claim<'_, '_> {
+impl Claim<'_> {
     pub(crate) fn other_id(&self) -> Option<OtherId> {
         let of_write = self.tags_of_write();
         if !of_write.iter().all(|tag| self.is_own_argument(*tag)) {
             return None;
         }
         let mut missing = Vec::new();
-        let selections = Selection::all_of(self.program, self.read, self.used);
+        let selections = Selection::all_of(self.program, self.concern.read, self.used);
         let mut is_lenient = false;
         for column in self.columns(&selections)? {
             if self.covers_renamed_key(column, |old| of_write.iter().any(|tag| may_wrap(*tag, old))) {
                 return None;
             }
             // After a move, a list that contains the row needs no tag for the old value.
-            let binding = self.change.bindings_of(column)?.pop()?;
+            let binding = self.concern.change.bindings_of(column)?.pop()?;
             let values = self.program.values_in(self.function, binding)?;
             if values.iter().any(Value::is_in_list) {
                 return None;
@@ -50,12 +50,10 @@ impl Claim<'_, '_> {
         }
         let bound = missing.first()?;
         let function = &self.program.source.functions[self.function];
-        let may_be_equal = is_lenient
-            || missing.iter().any(|value| {
-                let name = Name::of(value.path.iter().map(String::as_str));
-                name.is_like(&Name::of(self.tag.path()))
-                    || compares(function, &name, &Name::of(self.tag.path()))
-            });
+        let own = Name::of(self.tag.path());
+        let mut names = missing.iter().map(|value| Name::of(value.path.iter().map(String::as_str)));
+        let may_be_equal =
+            is_lenient || names.any(|name| name.is_like(&own) || compares(function, &name, &own));
         Some(OtherId { tag: self.tag.with(self.tag.placeholder), bound: bound.placeholder(), may_be_equal })
     }
 
@@ -80,14 +78,13 @@ impl Claim<'_, '_> {
     fn has_invalidating_callee(&self, binding: &Binding) -> bool {
         let program = self.program;
         let callees = |id: FunctionId| program.effects[id].callees.iter().copied();
-        reachable(callees(self.function), callees).into_iter().any(|callee| {
-            program.invalidations(callee).next().is_some() && program.values_in(callee, binding).is_some()
-        })
+        let mut below = reachable(callees(self.function), callees).into_iter();
+        below.any(|callee| program.invalidates(callee) && program.values_in(callee, binding).is_some())
     }
 
     /// Each column by whose value the tag may reach the read. `None` if it has another way.
     fn columns<'s>(&self, selections: &[Selection<'s>]) -> Option<Vec<&'s str>> {
-        let read = &self.program.reads[&self.owner()];
+        let read = self.owner();
         let mut columns = Vec::new();
         for tag in read.declared_tags().flatten() {
             match Template::of(tag) {
