@@ -4,7 +4,7 @@ use std::cell::RefCell;
 use std::collections::HashMap;
 use std::path::{Path, PathBuf};
 
-use cargo_metadata::{DependencyKind, MetadataCommand};
+use cargo_metadata::{Dependency, DependencyKind, MetadataCommand};
 use proc_macro2::LineColumn;
 use syn::spanned::Spanned;
 use syn::visit::{self, Visit};
@@ -16,6 +16,8 @@ use crate::source::options::{accepts_tags, is_unconditional};
 use crate::source::{FileId, FunctionId, name_of, read_text};
 
 const LIBRARY: &str = "hydracache";
+const TRANSACTIONS: [&str; 5] =
+    ["DatabaseTransaction", "DbTransaction", "MySqlTransaction", "PgTransaction", "SqliteTransaction"];
 
 /// Why the fix mode cannot change a function.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -63,20 +65,18 @@ impl<'a> Places<'a> {
     }
 
     fn has_namesake_of_transaction(&self, write: FunctionId) -> bool {
-        let mut inputs = self.program.source.functions[write].inputs();
+        let is_namesake =
+            |input: &FnArg| matches!(input, FnArg::Typed(own) if is_named_like_transaction(&own.ty, None));
         self.program.effects[write].completion.transaction.takes != Connection::Transaction
-            && inputs.any(
-                |input| matches!(input, FnArg::Typed(typed) if is_named_like_transaction(&typed.ty, None)),
-            )
+            && self.program.source.functions[write].inputs().any(is_namesake)
     }
 
     pub(super) fn why_no_tags(&self, read: FunctionId) -> Option<Unwritable> {
-        let source = self.program.source;
         if self.start_of(read).is_none() {
             Some(Unwritable::FromMacro)
         } else if self.program.has_variant(read) {
             Some(Unwritable::HasVariant)
-        } else if !source.attribute(&source.functions[read], "cached").is_some_and(accepts_tags) {
+        } else if !self.program.cached_attribute(read).is_some_and(accepts_tags) {
             Some(Unwritable::NoList)
         } else {
             None
@@ -108,30 +108,28 @@ impl<'a> Places<'a> {
     }
 
     fn library_of(&self, id: FunctionId) -> Option<String> {
-        let source = self.program.source;
-        let file = &source.files[source.functions[id].file].path;
-        let mut manifests = file.ancestors().map(|directory| directory.join("Cargo.toml"));
-        let Some(manifest) = manifests.find(|manifest| manifest.is_file()) else {
-            return Some(LIBRARY.to_owned());
-        };
+        let Some(manifest) = self.manifest_of(id) else { return Some(LIBRARY.to_owned()) };
         let mut libraries = self.libraries.borrow_mut();
         let library =
             libraries.entry(manifest).or_insert_with_key(|manifest| match dependency_in(manifest) {
-                Some(Dependency::Always(name)) => Some(name),
-                Some(Dependency::Conditional) => None,
+                Some(found) if found.optional || found.target.is_some() => None,
+                Some(found) => Some(found.rename.as_deref().unwrap_or(LIBRARY).replace('-', "_")),
                 None => self.has_linked_attribute(manifest).then(|| LIBRARY.to_owned()),
             });
         library.clone()
     }
 
+    fn manifest_of(&self, id: FunctionId) -> Option<PathBuf> {
+        let file = &self.program.source.files[self.program.source.functions[id].file].path;
+        file.ancestors().map(|directory| directory.join("Cargo.toml")).find(|manifest| manifest.is_file())
+    }
+
     /// A test target may use a dev-dependency, and a build without Cargo needs no manifest.
     fn has_linked_attribute(&self, manifest: &Path) -> bool {
         let source = self.program.source;
-        let package = manifest.parent().unwrap_or(manifest);
-        self.program.reads.keys().map(|&id| &source.functions[id]).any(|read| {
-            let mut directories = source.files[read.file].path.ancestors();
-            directories.find(|directory| directory.join("Cargo.toml").is_file()) == Some(package)
-                && source.cached_option(read, "crate").is_none()
+        self.program.reads.keys().any(|&read| {
+            self.manifest_of(read).as_deref() == Some(manifest)
+                && source.cached_option(&source.functions[read], "crate").is_none()
         })
     }
 }
@@ -141,24 +139,10 @@ fn is_named_like_transaction(written: &Type, mutability: Option<syn::token::Mut>
         Type::Reference(reference) => is_named_like_transaction(&reference.elem, reference.mutability),
         Type::Path(named) => named.path.segments.last().is_some_and(|last| match &*name_of(&last.ident) {
             "Transaction" => mutability.is_some() || !last.arguments.is_none(),
-            name => matches!(
-                name,
-                "DatabaseTransaction"
-                    | "DbTransaction"
-                    | "MySqlTransaction"
-                    | "PgTransaction"
-                    | "SqliteTransaction"
-            ),
+            name => TRANSACTIONS.contains(&name),
         }),
         _ => false,
     }
-}
-
-enum Dependency {
-    /// With its name in the code.
-    Always(String),
-    /// It is optional, or only for some platforms.
-    Conditional,
 }
 
 fn dependency_in(manifest: &Path) -> Option<Dependency> {
@@ -167,12 +151,8 @@ fn dependency_in(manifest: &Path) -> Option<Dependency> {
     let packages = command.exec().ok()?.packages;
     let package =
         packages.iter().find(|own| own.manifest_path.canonicalize().ok() == manifest.canonicalize().ok())?;
-    let found =
-        package.dependencies.iter().find(|own| own.name == LIBRARY && own.kind == DependencyKind::Normal)?;
-    if found.optional || found.target.is_some() {
-        return Some(Dependency::Conditional);
-    }
-    Some(Dependency::Always(found.rename.as_deref().unwrap_or(LIBRARY).replace('-', "_")))
+    let is_library = |own: &&Dependency| own.name == LIBRARY && own.kind == DependencyKind::Normal;
+    package.dependencies.iter().find(is_library).cloned()
 }
 
 /// Parses the file again, because the program's own syntax has its macros expanded.
