@@ -3,15 +3,13 @@
 //! `vocabulary/signs.rs` recognizes a clock, and `clock_of` in `fix/refusals.rs` decides whether a `ttl`
 //! follows it.
 
-use std::collections::BTreeSet;
-
 use super::Run;
 use crate::source::FunctionId;
 
 pub(super) const LABEL: &str = "may lag behind the clock";
 
 /// `select title from offers where ends_at > now()`
-pub(super) fn items(run: &Run) -> BTreeSet<String> {
+pub(super) fn items(run: &Run) -> Vec<String> {
     let clocks = run.plan.refusals.clocks.iter();
     clocks.map(|(&id, clock)| format!("{} (`{clock}`)", run.name(id))).collect()
 }

@@ -2,21 +2,16 @@
 //!
 //! `fix/refusals.rs` decides whether to ask.
 
-use std::collections::BTreeSet;
-
 use super::Run;
 use crate::source::FunctionId;
 
 pub(super) const LABEL: &str = "invalidates late";
 
 /// `tx.commit().await?; mail().await` in a function with `#[invalidates]`.
-pub(super) fn items(run: &Run) -> BTreeSet<String> {
+pub(super) fn items(run: &Run) -> Vec<String> {
     let writes = run.program.attributes.writes.iter().filter(|(_, write)| !write.attributes.is_empty());
-    writes
-        .filter_map(|(&id, _)| {
-            Some(format!("{} (after `{}`)", run.name(id), run.program.wait_after_commit(id)?))
-        })
-        .collect()
+    let waits = writes.filter_map(|(&id, _)| Some((id, run.program.wait_after_commit(id)?)));
+    waits.map(|(id, wait)| format!("{} (after `{wait}`)", run.name(id))).collect()
 }
 
 /// The fix mode asks this before it gives the write its first attribute.

@@ -93,11 +93,9 @@ pub(crate) fn failures<'a>(run: &Run<'a>) -> Vec<(Failure<'a>, &'static str)> {
 /// Call it after [`failures`], which marks the exceptions that it needs.
 pub(crate) fn summary(run: &Run) -> Vec<Listed> {
     macro_rules! of {
-        ($($rule:ident),*) => {
-            vec![$(Listed { rule: stringify!($rule), label: $rule::LABEL, items: $rule::items(run) }),*]
-        };
+        ($($rule:ident),*) => { [$((stringify!($rule), $rule::LABEL, $rule::items(run))),*] };
     }
-    let mut lines = of![
+    let found = of![
         read_without_query,
         trusted_invalidation,
         unproved_id,
@@ -111,8 +109,8 @@ pub(crate) fn summary(run: &Run) -> Vec<Listed> {
         surplus_tag,
         unneeded_exception
     ];
-    lines.retain(|line| !line.items.is_empty());
-    lines
+    let lines = found.into_iter().filter(|(.., items)| !items.is_empty());
+    lines.map(|(rule, label, items)| Listed { rule, label, items: BTreeSet::from_iter(items) }).collect()
 }
 
 impl<'a> Run<'a> {

@@ -48,12 +48,8 @@ pub(crate) fn fix(obstacle: Obstacle, name: &str, own: &str, plain: &str) -> Str
                 "if {name} returns right after the write, add {own} to it. Otherwise move the write to a new function"
             )
         }
-        Obstacle::Lazy => {
-            format!("make {name} an `async fn` that awaits the write, and add {own} to it")
-        }
-        Obstacle::NotRun => {
-            format!("add {plain} to each function that runs the statement of {name}")
-        }
+        Obstacle::Lazy => format!("make {name} an `async fn` that awaits the write, and add {own} to it"),
+        Obstacle::NotRun => format!("add {plain} to each function that runs the statement of {name}"),
         Obstacle::Prepared => {
             format!("prepare the statement in the function that runs it, and add {plain} to that function")
         }
@@ -63,12 +59,8 @@ pub(crate) fn fix(obstacle: Obstacle, name: &str, own: &str, plain: &str) -> Str
                 `at = commit(list)` and a `CommitList`: see \"A layer that commits\" in the manual"
             )
         }
-        Obstacle::NotCommitted => {
-            format!("add {plain} to the function that calls {name} and commits")
-        }
-        Obstacle::Cached => {
-            format!("move the write out of {name}, to a function with {plain}")
-        }
+        Obstacle::NotCommitted => format!("add {plain} to the function that calls {name} and commits"),
+        Obstacle::Cached => format!("move the write out of {name}, to a function with {plain}"),
         _ => format!("add {plain} to a new function that {name} calls to write and commit"),
     }
 }

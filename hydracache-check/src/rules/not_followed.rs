@@ -10,15 +10,15 @@ use crate::source::FunctionId;
 pub(super) const LABEL: &str = "not followed";
 
 /// `store.save(user)`, if the type of `store` is unknown and several types have a `save`.
-pub(super) fn items(run: &Run) -> BTreeSet<String> {
+pub(super) fn items(run: &Run) -> Vec<String> {
     let in_reads = run.functions_in_reads();
     let writing = methods(run.program, &run.program.graph.writing);
     let querying = methods(run.program, &run.program.graph.querying);
-    let mut items = run.program.schema.not_followed.clone();
+    let mut items = Vec::from_iter(run.program.schema.not_followed.clone());
     for (id, effects) in run.program.effects.iter().enumerate() {
         let relevant = if in_reads.contains(&id) { &querying } else { &writing };
         for (method, _) in effects.ambiguous.intersection(relevant) {
-            items.insert(format!("the call of `{method}` in {}", run.name(id)));
+            items.push(format!("the call of `{method}` in {}", run.name(id)));
         }
     }
     items

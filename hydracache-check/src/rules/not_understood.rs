@@ -1,7 +1,5 @@
 //! `not_understood`: the check has read only a part of a statement.
 
-use std::collections::BTreeSet;
-
 use super::Run;
 use crate::model::effects::Doubt;
 use crate::source::Unreadable;
@@ -9,16 +7,16 @@ use crate::source::Unreadable;
 pub(super) const LABEL: &str = "not understood";
 
 /// A cached query in a vendor's syntax that `sqlparser` lacks.
-pub(super) fn items(run: &Run) -> BTreeSet<String> {
+pub(super) fn items(run: &Run) -> Vec<String> {
     let in_reads = run.functions_in_reads();
-    let mut items = BTreeSet::new();
+    let mut items = Vec::new();
     for Unreadable { file, line, what } in &run.program.schema.not_understood {
-        items.insert(format!("{file}:{line} ({what})"));
+        items.push(format!("{file}:{line} ({what})"));
     }
     for (id, effects) in run.program.effects.iter().enumerate() {
         for doubt in effects.doubts() {
             let function = || run.name(id);
-            items.insert(match doubt {
+            items.push(match doubt {
                 Doubt::Read { .. } | Doubt::UnparsedRead { .. } | Doubt::ComputedTable
                     if !in_reads.contains(&id) =>
                 {
@@ -32,9 +30,7 @@ pub(super) fn items(run: &Run) -> BTreeSet<String> {
                 Doubt::Read { what }
                 | Doubt::UnparsedRead { what }
                 | Doubt::Write { what, .. }
-                | Doubt::Listed { what } => {
-                    format!("{} ({what})", function())
-                }
+                | Doubt::Listed { what } => format!("{} ({what})", function()),
             });
         }
     }

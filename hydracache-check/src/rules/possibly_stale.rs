@@ -1,7 +1,5 @@
 //! `possibly_stale`: a gap that the check is not sure of. `comparison/certainty.rs` decides that.
 
-use std::collections::BTreeSet;
-
 use super::Run;
 use crate::comparison::Finding;
 
@@ -10,8 +8,8 @@ pub(crate) const NOTE: &str = "this is only possible, so only the fix mode asks 
 pub(super) const LABEL: &str = "may be stale";
 
 /// `delete from members`, if only a row-level policy of a cached table reads `members`.
-pub(super) fn items(run: &Run) -> BTreeSet<String> {
-    let mut items = BTreeSet::new();
+pub(super) fn items(run: &Run) -> Vec<String> {
+    let mut items = Vec::new();
     for finding in run.findings.iter().filter(|finding| is_only_listed(run, finding)) {
         let write = run.name(finding.function);
         let fix = if run.plan.refusals.of(finding).is_none() { "; the fix mode covers it" } else { "" };

@@ -1,17 +1,10 @@
 //! `read_without_query`: no query was found in a cached function, so no write was compared with it.
 
-use std::collections::BTreeSet;
-
 use super::Run;
 
 pub(super) const LABEL: &str = "no query found";
 
 /// `#[cached] fn rates() -> Rates { http::get(URL) }`
-pub(super) fn items(run: &Run) -> BTreeSet<String> {
-    let reads = run
-        .program
-        .reads
-        .iter()
-        .filter(|(_, read)| read.follows.iter().all(|id| run.program.reads[id].uses.is_empty()));
-    reads.map(|(&id, _)| run.name(id)).collect()
+pub(super) fn items(run: &Run) -> Vec<String> {
+    run.program.reads.keys().filter(|&&id| !run.program.has_query(id)).map(|&id| run.name(id)).collect()
 }

@@ -1,14 +1,12 @@
 //! `write_in_read`: a cached function writes or advances a sequence, which a hit skips.
 
-use std::collections::BTreeSet;
-
 use super::{Failure, Run, join};
 use crate::exceptions::Allowed;
 use crate::source::FunctionId;
 
 pub(super) const LABEL: &str = "writes only on a miss";
 
-pub(super) fn items(run: &Run) -> BTreeSet<String> {
+pub(super) fn items(run: &Run) -> Vec<String> {
     writers(run).into_iter().map(|id| run.name(id)).collect()
 }
 
