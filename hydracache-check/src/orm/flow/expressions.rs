@@ -4,6 +4,7 @@ use syn::visit::{self, Visit};
 use syn::{Expr, Lit};
 
 use super::{Clause, Flow, Usage};
+use crate::orm::sea;
 use crate::orm::value::Value;
 use crate::source::{FunctionKind, ungrouped, words};
 
@@ -190,11 +191,10 @@ impl Flow<'_> {
         let rest = literal.rest.as_ref().map_or(Value::Nothing, |rest| self.value(rest));
         let path = words(&literal.path);
         self.resolve(&path);
-        let declared = self.catalog.value_of_name(self.scope, &path);
-        self.orms
-            .iter()
-            .find_map(|orm| orm.struct_literal(self, &declared, literal, &rest))
-            .unwrap_or(declared)
+        match self.catalog.value_of_name(self.scope, &path) {
+            Value::Active(model) => sea::active_literal(self, model, literal, &rest),
+            declared => declared,
+        }
     }
 }
 

@@ -1,6 +1,7 @@
 //! Macro calls that were not expanded.
 
 use super::Flow;
+use crate::orm::diesel;
 use crate::orm::value::Value;
 use crate::source::{FunctionKind, last_word, macro_contents};
 
@@ -8,7 +9,9 @@ impl Flow<'_> {
     pub(super) fn macro_call(&mut self, call: &syn::Macro) -> Value {
         let name = last_word(&call.path);
         self.move_to(call.bang_token.span);
-        if let Some(value) = self.orms.iter().find_map(|orm| orm.macro_call(self, call)) {
+        if name == "alias"
+            && let Some(value) = diesel::alias(self, call)
+        {
             return value;
         }
         let (statements, unread) = macro_contents(call);

@@ -3,6 +3,7 @@
 use syn::{Expr, Member, Pat};
 
 use super::Flow;
+use crate::orm::sea;
 use crate::orm::value::{ActiveModel, Equality, Operand, Origin, Value};
 use crate::source::{name_of, words};
 
@@ -125,9 +126,7 @@ impl Flow<'_> {
                     .map(|content| self.field(content, member))
                     .unwrap_or_default(),
             },
-            (_, Member::Named(name)) => {
-                self.orms.iter().find_map(|orm| orm.field(self, owner, &name_of(name))).unwrap_or_default()
-            }
+            (_, Member::Named(name)) => sea::field(self, owner, &name_of(name)),
             _ => Value::Unknown,
         }
     }
