@@ -102,8 +102,9 @@ pub(crate) enum Origin {
     Elsewhere,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Verb {
+    #[default]
     Insert,
     Update,
     /// Also updates the assigned columns, except the primary key.

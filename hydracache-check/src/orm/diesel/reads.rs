@@ -147,7 +147,7 @@ fn children(flow: &mut Flow<'_>, row: &Value, parent: &Value) -> Option<Value> {
     let table = row_table(flow.catalog, row)?;
     let mut part = Part::whole(table);
     match derives::foreign_key(flow.catalog, row, parent) {
-        Some(column) => _ = part.selectors.insert(column),
+        Some(column) => _ = part.used.selectors.insert(column),
         None => flow.findings.filter_by(&Column { table, name: ALL.to_owned() }),
     }
     Some(Value::Query(flow.findings.query(vec![part], Value::Unknown)))
@@ -164,7 +164,7 @@ fn join(flow: &mut Flow<'_>, id: QueryId, other: &Value, join: Join) {
         (Some(condition), _) => compared_columns(condition, joined.table),
         (None, Some(main)) => Some(Relation::between(main, joined.table)),
         (None, None) => {
-            joined.columns.insert(ALL.to_owned());
+            joined.used.columns.insert(ALL.to_owned());
             None
         }
     };

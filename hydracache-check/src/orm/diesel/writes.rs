@@ -1,9 +1,8 @@
 //! Diesel's `INSERT`, `UPDATE` and `DELETE`.
 
 use super::{derives, row_table};
-use crate::orm::findings::Verb;
 use crate::orm::flow::{Call, Flow, Method};
-use crate::orm::value::{TableId, Value, WriteId};
+use crate::orm::value::{TableId, Value, Verb, WriteId};
 
 pub(super) fn call(flow: &mut Flow<'_>, call: &Call<'_>) -> Option<Value> {
     let (None, [target]) = (&call.owner, call.arguments) else { return None };

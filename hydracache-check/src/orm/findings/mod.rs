@@ -9,8 +9,7 @@ mod statements;
 use std::collections::{BTreeMap, BTreeSet};
 
 pub(crate) use self::query::{Join, JoinKeys, Part, Query};
-pub(crate) use super::value::Verb;
-use super::value::{Column, QueryId, TableId, Value, WriteId};
+use super::value::{Column, QueryId, TableId, Value, Verb, WriteId};
 use crate::model::bindings::Bindings;
 use crate::model::effects::{ALL, Doubt, Names, Refused};
 use crate::source::FunctionId;
@@ -53,6 +52,7 @@ struct Mentions {
     others: Names,
 }
 
+#[derive(Default)]
 pub(crate) struct Write {
     line: usize,
     pub(crate) table: Option<TableId>,
@@ -93,20 +93,7 @@ impl Findings {
     }
 
     pub(crate) fn write(&mut self, table: Option<TableId>, verb: Verb) -> WriteId {
-        self.writes.push(Write {
-            line: self.line,
-            table,
-            verb,
-            columns: Names::new(),
-            is_run: false,
-            row: None,
-            helpers: Vec::new(),
-            before: Bindings::new(),
-            after: Bindings::new(),
-            returned: Bindings::new(),
-            refused: Refused::new(),
-            assigned: None,
-        });
+        self.writes.push(Write { line: self.line, table, verb, ..Write::default() });
         self.writes.len() - 1
     }
 
@@ -135,14 +122,13 @@ impl Findings {
     }
 
     pub(crate) fn has_condition_on(&self, table: TableId) -> bool {
-        self.mentions
-            .get(&table)
-            .is_some_and(|own| !own.filters.is_empty() || !own.others.is_empty() || !own.order.is_empty())
+        let Some(own) = self.mentions.get(&table) else { return false };
+        !own.filters.is_empty() || !own.others.is_empty() || !own.order.is_empty()
     }
 
     /// The columns that may decide which rows a query has.
     pub(crate) fn deciding(&self, part: &Part, is_page: bool) -> Names {
-        let mut columns = &part.columns | &part.selectors;
+        let mut columns = &part.used.columns | &part.used.selectors;
         if let Some(mentions) = self.mentions.get(&part.table) {
             columns.extend(mentions.filters.union(&mentions.others).cloned());
             columns.extend(mentions.order.iter().filter(|_| is_page).cloned());

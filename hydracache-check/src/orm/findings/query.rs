@@ -1,7 +1,6 @@
 //! A `SELECT` while the program builds it.
 
-use crate::model::bindings::Bindings;
-use crate::model::effects::{ALL, Names, Refused, ReturnedRows, all_columns};
+use crate::model::effects::{ALL, Names, Use, all_columns};
 use crate::orm::catalog::Catalog;
 use crate::orm::value::{Column, Equality, JoinCondition, Operand, Relation, TableId, Value};
 use crate::schema::Schema;
@@ -27,22 +26,13 @@ pub(crate) struct Query {
 
 /// One table in a query.
 #[derive(Clone, Debug, Default)]
-#[expect(clippy::struct_excessive_bools, reason = "independent facts")]
 pub(crate) struct Part {
     pub(crate) table: TableId,
     pub(crate) selects_all: bool,
-    /// The columns that the ORM adds, such as the keys of a join.
-    pub(crate) columns: Names,
-    pub(crate) selectors: Names,
-    /// Whether a new row cannot change the result.
-    pub(crate) by_key: bool,
-    /// The columns of other tables that its key must equal.
-    pub(crate) joined_to: Names,
     pub(crate) is_left_joined: bool,
-    pub(crate) is_required: bool,
-    pub(crate) bindings: Bindings,
-    pub(crate) refused: Refused,
-    pub(crate) rows: Option<ReturnedRows>,
+    /// Its `columns` are only those that the ORM adds, such as the keys of a join. The table's name and the
+    /// function's mentions are added at the end.
+    pub(crate) used: Use,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -63,7 +53,7 @@ impl Part {
 
     /// A table whose rows other code has chosen.
     pub(crate) fn given(table: TableId) -> Self {
-        Self { table, by_key: true, ..Self::default() }
+        Self { table, used: Use { by_key: true, ..Use::default() }, ..Self::default() }
     }
 }
 
@@ -90,8 +80,8 @@ impl Query {
     pub(crate) fn find_by_key(&mut self, catalog: &Catalog<'_>, schema: &Schema) {
         let Some(main) = self.parts.first_mut() else { return };
         let table = &catalog.tables[main.table];
-        main.selectors.extend(table.key.iter().cloned());
-        main.by_key |= is_new_key(catalog, schema, main.table, &table.key);
+        main.used.selectors.extend(table.key.iter().cloned());
+        main.used.by_key |= is_new_key(catalog, schema, main.table, &table.key);
     }
 
     pub(crate) fn filter(&mut self, condition: &Value, catalog: &Catalog<'_>, schema: &Schema) {
@@ -100,10 +90,11 @@ impl Query {
             let Some(part) = self.only_part(column.table) else { continue };
             // Only a parameter can be the id in a tag, but a literal also finds one row.
             if *operand == Operand::Parameter {
-                part.selectors.insert(column.name.clone());
+                part.used.selectors.insert(column.name.clone());
             }
             if matches!(operand, Operand::Parameter | Operand::Literal) {
-                part.by_key |= is_new_key(catalog, schema, column.table, std::slice::from_ref(&column.name));
+                part.used.by_key |=
+                    is_new_key(catalog, schema, column.table, std::slice::from_ref(&column.name));
             }
         }
     }
@@ -111,8 +102,8 @@ impl Query {
     /// After an `OR`, the earlier conditions no longer limit the rows.
     pub(crate) fn widen(&mut self) {
         for part in &mut self.parts {
-            part.columns.append(&mut part.selectors);
-            part.by_key = false;
+            part.used.columns.append(&mut part.used.selectors);
+            part.used.by_key = false;
         }
     }
 
@@ -131,21 +122,21 @@ impl Query {
         self.has_right_join |= join == Join::Other;
         // A new parent has no children yet. So it shows up only in an outer join that starts from it.
         if keys.ends_at_parent && join != Join::Other {
-            joined.by_key = true;
-            joined.joined_to.clone_from(&keys.from_columns);
+            joined.used.by_key = true;
+            joined.used.joined_to.clone_from(&keys.from_columns);
         }
         if let Some(start) =
             self.only_part(relation.from).filter(|_| keys.starts_at_parent && join == Join::Inner)
         {
-            start.by_key = true;
-            start.joined_to.clone_from(&keys.to_columns);
+            start.used.by_key = true;
+            start.used.joined_to.clone_from(&keys.to_columns);
         }
-        joined.columns.extend(keys.to_columns);
+        joined.used.columns.extend(keys.to_columns);
         if self.parts.iter().all(|part| part.table != relation.from) {
             self.parts.push(Part::unselected(relation.from));
         }
         for start in self.parts.iter_mut().filter(|part| part.table == relation.from) {
-            start.columns.extend(keys.from_columns.iter().cloned());
+            start.used.columns.extend(keys.from_columns.iter().cloned());
         }
         self.parts.push(joined);
     }
@@ -173,11 +164,11 @@ impl Query {
             match self.parts.get_mut(at) {
                 Some(ours) if ours.table == theirs.table => {
                     ours.selects_all |= theirs.selects_all;
-                    ours.by_key &= theirs.by_key;
-                    ours.joined_to.retain(|name| theirs.joined_to.contains(name));
-                    ours.columns.extend(theirs.columns);
-                    ours.columns.extend(ours.selectors.union(&theirs.selectors).cloned());
-                    ours.selectors.retain(|name| theirs.selectors.contains(name));
+                    ours.used.by_key &= theirs.used.by_key;
+                    ours.used.joined_to.retain(|name| theirs.used.joined_to.contains(name));
+                    ours.used.columns.extend(theirs.used.columns);
+                    ours.used.columns.extend(ours.used.selectors.union(&theirs.used.selectors).cloned());
+                    ours.used.selectors.retain(|name| theirs.used.selectors.contains(name));
                 }
                 _ => self.parts.push(theirs),
             }
@@ -208,13 +199,10 @@ pub(crate) struct JoinKeys {
 
 impl JoinKeys {
     pub(crate) fn of(relation: &Relation, catalog: &Catalog<'_>, schema: &Schema) -> Self {
-        let candidates = if relation.from_columns.is_empty() {
-            catalog.foreign_keys_between(relation.from, relation.to)
-        } else {
-            vec![relation.clone()]
-        };
         let mut conditions = relation.conditions.clone();
+        let mut candidates = vec![relation.clone()];
         if relation.from_columns.is_empty() {
+            candidates = catalog.foreign_keys_between(relation.from, relation.to);
             conditions.extend(candidates.iter().flat_map(|key| key.conditions.clone()));
         }
         if candidates.is_empty() {
@@ -225,21 +213,19 @@ impl JoinKeys {
                 ..Self::default()
             };
         }
-        let starts_at_key =
-            candidates.iter().all(|key| is_new_key(catalog, schema, key.from, &key.from_columns));
-        let ends_at_key = candidates.iter().all(|key| is_new_key(catalog, schema, key.to, &key.to_columns));
+        let reversed: Vec<_> = candidates.iter().map(Relation::reversed).collect();
+        let ends_at_key = |key: &Relation| is_new_key(catalog, schema, key.to, &key.to_columns);
+        let refers = |key: &Relation| refers_to_end(catalog, schema, key);
+        let is_start_key = reversed.iter().all(ends_at_key);
+        let is_end_key = candidates.iter().all(ends_at_key);
         // If two primary keys are compared, either row may be inserted last. A custom condition may join rows
         // whose keys differ.
-        let has_one_parent = starts_at_key != ends_at_key && conditions.is_empty();
+        let has_one_parent = is_start_key != is_end_key && conditions.is_empty();
         Self {
             from_columns: candidates.iter().flat_map(|key| key.from_columns.clone()).collect(),
             to_columns: candidates.iter().flat_map(|key| key.to_columns.clone()).collect(),
-            starts_at_parent: has_one_parent
-                && starts_at_key
-                && candidates.iter().all(|key| refers_to_end(catalog, schema, &key.reversed())),
-            ends_at_parent: has_one_parent
-                && ends_at_key
-                && candidates.iter().all(|key| refers_to_end(catalog, schema, key)),
+            starts_at_parent: has_one_parent && is_start_key && reversed.iter().all(refers),
+            ends_at_parent: has_one_parent && is_end_key && candidates.iter().all(refers),
             conditions,
         }
     }

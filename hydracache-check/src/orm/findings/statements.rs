@@ -1,9 +1,9 @@
 //! Turns the findings into the statements that the comparison knows.
 
-use super::{Findings, Part, Verb, Write};
+use super::{Findings, Part, Write};
 use crate::model::effects::{ALL, Change, Doubt, Kind, Names, Statement, Use, all_columns};
 use crate::orm::catalog::Catalog;
-use crate::orm::value::{TableId, Value};
+use crate::orm::value::{TableId, Value, Verb};
 
 impl Findings {
     pub(crate) fn into_statements(mut self, catalog: &Catalog<'_>) -> Vec<Statement> {
@@ -33,27 +33,13 @@ impl Findings {
                 }
                 continue;
             };
-            if let Some(kind) = self.kind_of(&write, table, catalog) {
-                let mut after = write.after;
-                // A model has its key too, but an update does not write it.
-                after.retain(|column, _| !matches!(&kind, Kind::Update(set) if !set.contains(column)));
-                let mut change = Change {
-                    before: write.before,
-                    after,
-                    refused: write.refused,
-                    ..Change::new(&catalog.tables[table].name, kind)
-                };
-                for (column, binding) in write.returned {
-                    change.add_returned(&column, binding);
-                }
-                let changes = vec![change];
-                statements.push(Statement {
-                    line: write.line,
-                    changes,
-                    helpers: write.helpers,
-                    ..Statement::default()
-                });
-            }
+            let Some(kind) = self.kind_of(&write, table, catalog) else { continue };
+            let Write { line, before, mut after, returned, refused, helpers, .. } = write;
+            // A model has its key too, but an update does not write it.
+            after.retain(|column, _| !matches!(&kind, Kind::Update(set) if !set.contains(column)));
+            let name = &catalog.tables[table].name;
+            let changes = vec![Change { before, after, returned, refused, ..Change::new(name, kind) }];
+            statements.push(Statement { line, changes, helpers, ..Statement::default() });
         }
         self.doubts.dedup();
         for (line, doubt) in self.doubts {
@@ -74,8 +60,8 @@ impl Findings {
     }
 
     fn use_of(&self, part: &Part, catalog: &Catalog<'_>) -> Use {
-        let mut columns = &part.columns | &part.selectors;
-        let mut filters = part.selectors.clone();
+        let mut columns = &part.used.columns | &part.used.selectors;
+        let mut filters = part.used.selectors.clone();
         if let Some(mentions) = self.mentions.get(&part.table) {
             columns.extend(mentions.columns.iter().cloned());
             filters.extend(mentions.filters.iter().cloned());
@@ -85,21 +71,8 @@ impl Findings {
         }
         let table = &catalog.tables[part.table];
         filters.extend(table.columns.values().filter(|name| self.fragment_words.contains(*name)).cloned());
-        Use {
-            bindings: part.bindings.clone(),
-            table: table.name.clone(),
-            chooses_rows: !filters.is_empty(),
-            joined_to: part.joined_to.clone(),
-            has_child: false,
-            is_summarized: None,
-            is_required: part.is_required,
-            columns,
-            filters,
-            by_key: part.by_key,
-            selectors: part.selectors.clone(),
-            refused: part.refused.clone(),
-            rows: part.rows.clone(),
-        }
+        let chooses_rows = !filters.is_empty();
+        Use { table: table.name.clone(), chooses_rows, columns, filters, ..part.used.clone() }
     }
 
     fn kind_of(&self, write: &Write, table: TableId, catalog: &Catalog<'_>) -> Option<Kind> {

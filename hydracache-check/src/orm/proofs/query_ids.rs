@@ -76,7 +76,7 @@ impl<'a> Prover<'a> {
         let terms = self.filters(&chain, findings.queries[id].main_table()?)?;
         let query = &mut findings.queries[id];
         self.bind_parts(query, &terms);
-        query.parts[0].is_required = returns_rows(run.name)
+        query.parts[0].used.is_required = returns_rows(run.name)
             && !query.has_right_join
             && chain.links.iter().all(keeps_rows)
             && self.finds_one_row(query.parts[0].table, &terms);
@@ -173,8 +173,8 @@ impl<'a> Prover<'a> {
         let mut all: Vec<_> = (0..query.parts.len()).map(of_part).collect();
         self.follow_joins(query, &mut all);
         for (part, bindings) in query.parts.iter_mut().zip(all) {
-            part.bindings = bindings;
-            part.refused = refused(&columns_of(part.table, terms));
+            part.used.bindings = bindings;
+            part.used.refused = refused(&columns_of(part.table, terms));
         }
     }
 

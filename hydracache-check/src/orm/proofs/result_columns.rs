@@ -83,7 +83,7 @@ impl<'a> Prover<'a> {
             return None;
         }
         for ((part, columns), deciding) in findings.queries[id].parts.iter_mut().zip(columns).zip(deciding) {
-            part.rows = Some(ReturnedRows { columns, deciding, is_page });
+            part.used.rows = Some(ReturnedRows { columns, deciding, is_page });
         }
         Some(())
     }

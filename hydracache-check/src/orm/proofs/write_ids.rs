@@ -10,9 +10,9 @@ use super::{Columns, Given, Prover, refused};
 use crate::model::bindings::Bindings;
 use crate::model::effects::{ALL, Names};
 use crate::orm::catalog::Library;
-use crate::orm::findings::{Findings, Verb, Write};
+use crate::orm::findings::{Findings, Write};
 use crate::orm::sea::is_model_write;
-use crate::orm::value::{TableId, Value, WriteId};
+use crate::orm::value::{TableId, Value, Verb, WriteId};
 use crate::source::name_of;
 
 /// What is known about one statement. An upsert is an insert and an update.

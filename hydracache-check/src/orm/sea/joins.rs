@@ -128,7 +128,9 @@ fn follow(
     let Some(route) = route else {
         flow.findings.unknown_read(UNKNOWN_RELATION);
         let table = flow.findings.table_of(target)?;
-        flow.findings.queries[id].parts.push(Part { columns: all_columns(), ..Part::whole(table) });
+        let mut part = Part::whole(table);
+        part.used.columns = all_columns();
+        flow.findings.queries[id].parts.push(part);
         return Some(table);
     };
     for step in &route {
@@ -140,7 +142,7 @@ fn follow(
         query.join(step, Part::unselected(step.to), join, flow.catalog, flow.schema);
         if !has_known_columns {
             for part in query.parts.iter_mut().filter(|part| [step.from, step.to].contains(&part.table)) {
-                part.columns.insert(ALL.to_owned());
+                part.used.columns.insert(ALL.to_owned());
             }
         }
     }
@@ -177,7 +179,7 @@ fn find_related(flow: &mut Flow<'_>, row: &Value, target: &Value) -> Value {
     if let Some(first) = first {
         let keys = JoinKeys::of(&first, flow.catalog, flow.schema);
         if keys.starts_at_parent && keys.to_columns.len() == 1 && !keys.to_columns.contains(ALL) {
-            query.parts[1].selectors = keys.to_columns;
+            query.parts[1].used.selectors = keys.to_columns;
         }
     }
     query.parts.reverse();

@@ -42,7 +42,7 @@ fn filter_by(flow: &mut Flow<'_>, id: QueryId, key: &str) -> Value {
     } else if let Some(main) = query.parts.first_mut() {
         let column = Column { table: main.table, name: sql_name(flow.catalog, main.table, key).to_owned() };
         if column.name != ALL {
-            main.selectors.insert(column.name.clone());
+            main.used.selectors.insert(column.name.clone());
         }
         flow.findings.filter_by(&column);
     }

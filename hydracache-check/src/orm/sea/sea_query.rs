@@ -3,9 +3,9 @@
 use super::reads::unqualified;
 use crate::model::effects::ALL;
 use crate::orm::catalog::is_connection_type;
-use crate::orm::findings::{Part, Verb};
+use crate::orm::findings::Part;
 use crate::orm::flow::{Call, Flow, Method};
-use crate::orm::value::{TableId, Value};
+use crate::orm::value::{TableId, Value, Verb};
 
 pub(super) fn call(flow: &mut Flow<'_>, call: &Call<'_>) -> Option<Value> {
     let Some(Value::Foreign(owner)) = &call.owner else { return None };

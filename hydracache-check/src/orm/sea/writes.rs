@@ -2,9 +2,8 @@
 
 use super::active_models::has_known_fields;
 use super::hooks;
-use crate::orm::findings::Verb;
 use crate::orm::flow::{Call, Connection, Flow, Method, Usage};
-use crate::orm::value::{ActiveModel, Origin, TableId, Value, WriteId};
+use crate::orm::value::{ActiveModel, Origin, TableId, Value, Verb, WriteId};
 
 pub(crate) fn is_model_write(name: &str) -> bool {
     matches!(name, "insert" | "update" | "update_without_returning" | "save" | "delete" | "cascade_delete")
