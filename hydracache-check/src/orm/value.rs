@@ -1,5 +1,6 @@
 //! What the check knows about an expression.
 
+use crate::model::effects::ALL;
 use crate::schema::Action;
 use crate::source::{ItemPath, ModuleId};
 
@@ -199,6 +200,12 @@ impl Value {
             Self::Selection(_) | Self::Constant | Self::Plain => true,
             other => other.is_sql_expression(),
         }
+    }
+
+    /// The column, if the value can be only one.
+    pub(crate) fn only_column(&self) -> Option<&Column> {
+        let Self::Columns(columns) = self else { return None };
+        columns.first().filter(|first| columns.len() == 1 && first.name != ALL)
     }
 
     /// The SQL names, if the value consists only of columns.

@@ -128,10 +128,6 @@ impl<'a> Catalog<'a> {
         }
     }
 
-    pub(crate) fn conversions_of(&self, of_type: &[String]) -> &[FunctionId] {
-        self.conversions.get(of_type).map_or(&[], Vec::as_slice)
-    }
-
     pub(crate) fn functions_named(&self, name: &str) -> Option<&Namesakes<'a>> {
         self.functions.get(name)
     }

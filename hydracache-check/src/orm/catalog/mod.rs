@@ -31,7 +31,7 @@ pub(crate) struct Catalog<'a> {
     /// By the last word of their path.
     table_index: HashMap<String, Vec<TableId>>,
     /// The functions that turn each of the program's types into an SQL expression.
-    conversions: HashMap<ItemPath, Vec<FunctionId>>,
+    pub(crate) conversions: HashMap<ItemPath, Vec<FunctionId>>,
     statement_macros: Names,
     /// Structs, enums and traits.
     types: HashMap<ItemPath, (ModuleId, &'a syn::Item)>,
@@ -75,6 +75,12 @@ pub(crate) struct Table {
     pub(crate) hook_columns: BTreeMap<String, Names>,
 }
 
+impl Table {
+    pub(crate) fn is_key(&self, column: &str) -> bool {
+        self.key.iter().any(|key| key == column)
+    }
+}
+
 impl<'a> Catalog<'a> {
     pub(crate) fn new(source: &'a Source) -> Self {
         Self {
@@ -94,12 +100,12 @@ impl<'a> Catalog<'a> {
         }
     }
 
-    pub(crate) fn add_table(&mut self, table: Table) {
+    pub(crate) fn add_table(&mut self, path: ItemPath, table: Table) {
         self.has_diesel |= table.library == Library::Diesel;
         self.has_sea |= table.library == Library::SeaOrm;
-        let word = table.path.last().cloned().unwrap_or_default();
+        let word = path.last().cloned().unwrap_or_default();
         self.table_index.entry(word).or_default().push(self.tables.len());
-        self.tables.push(table);
+        self.tables.push(Table { path, ..table });
     }
 
     /// The table that `path` stands for.
@@ -119,13 +125,10 @@ impl<'a> Catalog<'a> {
 
     /// The Diesel table whose module, `dsl` module or `columns` module is `path`.
     pub(crate) fn diesel_table_at(&self, path: &[String]) -> Option<TableId> {
-        let table = match path {
-            [table @ .., inner] if inner == "dsl" || inner == "columns" => {
-                self.table_at(Library::Diesel, table)
-            }
-            _ => None,
-        };
-        table.or_else(|| self.table_at(Library::Diesel, path))
+        let (last, outer) = path.split_last()?;
+        let is_inner = last == "dsl" || last == "columns";
+        let around = if is_inner { self.table_at(Library::Diesel, outer) } else { None };
+        around.or_else(|| self.table_at(Library::Diesel, path))
     }
 
     pub(crate) fn struct_at(&self, path: &[String]) -> Option<(ModuleId, &'a syn::ItemStruct)> {

@@ -8,10 +8,7 @@ use crate::source::{identifiers, name_of, words};
 
 /// Whether an attribute has the flag, setting or derive `key`.
 pub(crate) fn has(attributes: &[Attribute], key: &str) -> bool {
-    attributes.iter().any(|attribute| match &attribute.meta {
-        Meta::List(list) if is_relevant(list) => !after_each(list.tokens.clone(), key).is_empty(),
-        _ => false,
-    })
+    attributes.iter().any(|attribute| !after(attribute, key).is_empty())
 }
 
 /// The value of `key = "text"` or `key = word`.
@@ -41,10 +38,8 @@ pub(crate) fn path(attributes: &[Attribute], key: &str) -> Option<Vec<String>> {
 
 /// The words in each `key(..)`.
 pub(crate) fn lists(attributes: &[Attribute], key: &str) -> Vec<Vec<String>> {
-    let relevant =
-        attributes.iter().filter_map(|one| one.meta.require_list().ok()).filter(|list| is_relevant(list));
     let mut lists = Vec::new();
-    for rest in relevant.flat_map(|list| after_each(list.tokens.clone(), key)) {
+    for rest in attributes.iter().flat_map(|attribute| after(attribute, key)) {
         if let Some(TokenTree::Group(list)) = rest.into_iter().next() {
             lists.push(identifiers(list.stream()));
         }
@@ -55,10 +50,7 @@ pub(crate) fn lists(attributes: &[Attribute], key: &str) -> Vec<Vec<String>> {
 fn value(attributes: &[Attribute], key: &str) -> Option<Expr> {
     attributes.iter().find_map(|attribute| match &attribute.meta {
         Meta::NameValue(pair) if pair.path.is_ident(key) => Some(pair.value.clone()),
-        Meta::List(list) if is_relevant(list) => {
-            after_each(list.tokens.clone(), key).into_iter().find_map(|rest| assigned.parse2(rest).ok())
-        }
-        _ => None,
+        _ => after(attribute, key).into_iter().find_map(|rest| assigned.parse2(rest).ok()),
     })
 }
 
@@ -72,11 +64,13 @@ fn assigned(input: ParseStream<'_>) -> syn::Result<Expr> {
 /// Other attributes have the same keys, such as serde's `rename_all` and `skip`.
 const RELEVANT: [&str; 5] = ["derive", "diesel", "sea_orm", "iden", "cfg_attr"];
 
-fn is_relevant(list: &syn::MetaList) -> bool {
-    RELEVANT.iter().any(|name| list.path.is_ident(name))
+/// The tokens that follow each occurrence of `key`.
+fn after(attribute: &Attribute, key: &str) -> Vec<TokenStream> {
+    let Meta::List(list) = &attribute.meta else { return Vec::new() };
+    let is_relevant = RELEVANT.iter().any(|name| list.path.is_ident(name));
+    if is_relevant { after_each(list.tokens.clone(), key) } else { Vec::new() }
 }
 
-/// The tokens that follow each occurrence of `key`.
 fn after_each(tokens: TokenStream, key: &str) -> Vec<TokenStream> {
     let tokens: Vec<_> = tokens.into_iter().collect();
     let mut found = Vec::new();

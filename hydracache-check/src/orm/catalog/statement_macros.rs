@@ -17,24 +17,16 @@ impl Catalog<'_> {
 
     /// The macros that may hide a statement in a function which they define.
     pub(crate) fn unexpanded_item_macros(&self) -> Names {
-        let mut names = Names::new();
-        for (_, item) in self.source.items() {
-            for call in calls_in(item) {
-                names.extend(self.suspects_in(call));
-            }
-        }
-        names
+        let calls = self.source.items().flat_map(|(_, item)| calls_in(item));
+        calls.flat_map(|call| self.suspects_in(call)).collect()
     }
 
     /// The call's own macro, and those that it gets as arguments.
     fn suspects_in(&self, call: &syn::Macro) -> Vec<String> {
         let arguments =
             call.parse_body_with(Punctuated::<Ident, Token![,]>::parse_terminated).unwrap_or_default();
-        [last_word(&call.path)]
-            .into_iter()
-            .chain(arguments.iter().map(name_of))
-            .filter(|name| self.statement_macros.contains(name))
-            .collect()
+        let names = [last_word(&call.path)].into_iter().chain(arguments.iter().map(name_of));
+        names.filter(|name| self.statement_macros.contains(name)).collect()
     }
 }
 
@@ -62,19 +54,14 @@ fn suggests_statement(words: &[String]) -> bool {
     words.iter().any(|word| drivers::suggests_orm_statement(word) || (awaits && word == "insert"))
 }
 
-fn calls_in(item: &Item) -> Vec<&syn::Macro> {
+fn calls_in<'a>(item: &'a Item) -> Vec<&'a syn::Macro> {
+    let in_impl = |item: &'a ImplItem| if let ImplItem::Macro(call) = item { Some(&call.mac) } else { None };
+    let in_trait =
+        |item: &'a TraitItem| if let TraitItem::Macro(call) = item { Some(&call.mac) } else { None };
     match item {
         Item::Macro(call) if call.ident.is_none() => vec![&call.mac],
-        Item::Impl(block) => block
-            .items
-            .iter()
-            .filter_map(|item| if let ImplItem::Macro(call) = item { Some(&call.mac) } else { None })
-            .collect(),
-        Item::Trait(block) => block
-            .items
-            .iter()
-            .filter_map(|item| if let TraitItem::Macro(call) = item { Some(&call.mac) } else { None })
-            .collect(),
+        Item::Impl(block) => block.items.iter().filter_map(in_impl).collect(),
+        Item::Trait(block) => block.items.iter().filter_map(in_trait).collect(),
         _ => Vec::new(),
     }
 }

@@ -28,12 +28,8 @@ impl<'a> Scope<'a> {
 
     pub(crate) fn of_function(function: &'a Function) -> Self {
         let own = function.signature.as_ref().map(|signature| &signature.generics);
-        Self {
-            module: function.module,
-            self_type: function.self_type.as_ref(),
-            generics: [own, Some(&function.outer_generics)],
-            arguments: &[],
-        }
+        let generics = [own, Some(&function.outer_generics)];
+        Self { self_type: function.self_type.as_ref(), generics, ..Self::of_module(function.module) }
     }
 
     pub(super) fn with_arguments(self, arguments: &'a [(String, &'a Value)]) -> Self {

@@ -13,7 +13,7 @@ pub(crate) fn declare_tables(catalog: &mut Catalog<'_>) {
     for (module, call) in calls_of(source, "table").chain(calls_of(source, "view")) {
         // Other crates have macros with these names.
         if let Ok((name, table)) = call.parse_body_with(table) {
-            catalog.add_table(Table { path: source.path_in(module, &name), ..table });
+            catalog.add_table(source.path_in(module, &name), table);
         }
     }
     for (module, call) in calls_of(source, "joinable") {

@@ -19,7 +19,7 @@ impl Flow<'_> {
     /// `filter(Below(9))` runs the `IntoCondition` of `Below`. The value may reach its filter through generic
     /// helpers, so each function that handles it counts.
     pub(super) fn note_conversions(&mut self, of_type: &[String]) {
-        self.callees.certain.extend(self.catalog.conversions_of(of_type));
+        self.callees.certain.extend(self.catalog.conversions.get(of_type).into_iter().flatten());
     }
 
     /// Records the subqueries and columns of a relation's condition. Returns whether it knows all columns.

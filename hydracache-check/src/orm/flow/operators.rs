@@ -1,7 +1,6 @@
 //! Operators on columns, which both ORMs spell alike.
 
 use super::{Clause, Flow, Method};
-use crate::model::effects::ALL;
 use crate::orm::value::{Column, Equality, Operand, Value};
 
 impl Flow<'_> {
@@ -38,8 +37,8 @@ impl Flow<'_> {
                 self.findings.filter_by(column);
             }
         }
-        match (columns, method.name, method.arguments) {
-            ([column], "eq" | "eq_any" | "is_in", [other]) if column.name != ALL => {
+        match (method.receiver.only_column(), method.name, method.arguments) {
+            (Some(column), "eq" | "eq_any" | "is_in", [other]) => {
                 Value::Equalities(vec![Equality { column: column.clone(), operand: operand(other) }])
             }
             _ => Value::Expression,

@@ -4,7 +4,6 @@ use syn::Expr;
 
 use super::chains::Link;
 use super::{Columns, Given, Prover};
-use crate::model::effects::ALL;
 use crate::orm::value::{Column, TableId, Value};
 use crate::source::ungrouped;
 
@@ -50,10 +49,8 @@ impl<'a> Prover<'a> {
     /// The column, if the expression names it. For a variable, `flow` may have seen only one of its values.
     pub(super) fn column(&self, expr: &'a Expr, value: &Value) -> Option<Column> {
         let is_named = match ungrouped(expr) {
-            path @ Expr::Path(_) => self.variables.mention(path).is_none(),
-            Expr::Field(field) => {
-                matches!(*field.base, Expr::Path(_)) && self.variables.mention(&field.base).is_none()
-            }
+            path @ Expr::Path(_) => self.is_item(path),
+            Expr::Field(field) => self.is_item(&field.base),
             Expr::Tuple(qualified) => self.column(qualified.elems.last()?, value).is_some(),
             other => {
                 let call = self.function_link(other)?;
@@ -62,12 +59,12 @@ impl<'a> Prover<'a> {
                     && self.column(call.arguments.first()?, value).is_some()
             }
         };
-        match value {
-            Value::Columns(columns) if is_named && columns.len() == 1 && columns[0].name != ALL => {
-                Some(columns[0].clone())
-            }
-            _ => None,
-        }
+        value.only_column().filter(|_| is_named).cloned()
+    }
+
+    /// Whether the expression is a path, but not that of a variable.
+    pub(super) fn is_item(&self, expr: &Expr) -> bool {
+        matches!(expr, Expr::Path(_)) && self.variables.mention(expr).is_none()
     }
 
     /// For `find(key)`, which takes a tuple if the key has several columns.

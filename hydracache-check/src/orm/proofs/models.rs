@@ -160,7 +160,7 @@ impl<'a> Prover<'a> {
                 Library::Diesel => known.columns.get(&change.field)?,
                 Library::SeaOrm | Library::SeaQuery => sql_name(self.catalog, table, &change.field),
             };
-            if column == ALL || known.key.iter().any(|key| key == column) {
+            if column == ALL || known.is_key(column) {
                 model.row.clear();
             }
             // If the write may leave the column as it is, the new row need not have this value.

@@ -118,8 +118,8 @@ impl<'a> Prover<'a> {
     }
 
     fn terms_of_start(&self, start: &'a Expr, table: TableId) -> Option<Terms<'a>> {
-        if let Expr::Path(_) = start {
-            return self.variables.mention(start).is_none().then(Terms::new);
+        if self.is_item(start) {
+            return Some(Terms::new());
         }
         let call = self.function_link(start)?;
         match (call.name, &call.arguments[..]) {
@@ -212,7 +212,7 @@ impl<'a> Prover<'a> {
 
     pub(super) fn is_computed(&self, table: TableId, column: &str) -> bool {
         // An unknown option of a key is its default, as with `nextval`.
-        let is_key = self.catalog.tables[table].key.iter().any(|key| key == column);
+        let is_key = self.catalog.tables[table].is_key(column);
         self.schema.computed_columns.contains(column)
             || (!is_key && overlap(&self.schema.maybe_computed_columns, &Names::from([column.to_owned()])))
     }

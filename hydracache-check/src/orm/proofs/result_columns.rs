@@ -9,7 +9,7 @@ use super::filters::{Terms, columns_of};
 use super::query_ids::Clause;
 use super::{Given, Prover, Seen};
 use crate::model::bindings::{self, Binding, Bindings, Type};
-use crate::model::effects::{ALL, Names, ReturnedRows};
+use crate::model::effects::{Names, ReturnedRows};
 use crate::model::outcome::Outcome;
 use crate::orm::catalog::{Library, settings};
 use crate::orm::findings::{Findings, Query};
@@ -227,13 +227,8 @@ impl<'a> Prover<'a> {
             single => std::slice::from_ref(single),
         };
         self.named(list, &link.seen.arguments[0])?;
-        let column_in = |part: &Value| match part {
-            Value::Columns(columns) if columns.len() == 1 && columns[0].name != ALL => {
-                Some((columns[0].table == table).then(|| columns[0].name.clone()))
-            }
-            _ => None,
-        };
-        parts.iter().map(column_in).collect()
+        let columns: Vec<_> = parts.iter().map(Value::only_column).collect::<Option<_>>()?;
+        Some(columns.iter().map(|own| (own.table == table).then(|| own.name.clone())).collect())
     }
 
     /// Where the result has each output. `Queryable` fills a struct by position, whatever its names are.

@@ -271,12 +271,11 @@ impl<'a> Prover<'a> {
 
     /// The columns in a tuple or an array that is written out.
     pub(super) fn named(&self, list: &'a Expr, value: &Value) -> Option<Names> {
-        let is_path = |expr: &Expr| matches!(expr, Expr::Path(_)) && self.variables.mention(expr).is_none();
         let is_written_out = match list {
             Expr::Tuple(syn::ExprTuple { elems, .. }) | Expr::Array(syn::ExprArray { elems, .. }) => {
-                elems.iter().all(is_path)
+                elems.iter().all(|element| self.is_item(element))
             }
-            other => is_path(other),
+            other => self.is_item(other),
         };
         value.column_names().filter(|_| is_written_out).map(Names::from_iter)
     }

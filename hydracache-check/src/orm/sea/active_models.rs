@@ -1,13 +1,13 @@
 //! Where an active model comes from, and which of its fields are set.
 
-use syn::{Expr, Member};
+use syn::Expr;
 
 use super::{hooks, spelling, sql_name};
 use crate::model::effects::ALL;
 use crate::orm::catalog::{Catalog, Scope, settings};
 use crate::orm::flow::{Call, Flow, Method};
 use crate::orm::value::{ActiveModel, Origin, TableId, Value};
-use crate::source::name_of;
+use crate::source::{last_word, name_of_member};
 
 /// `rest` is the value after `..`.
 pub(crate) fn active_literal(
@@ -17,16 +17,11 @@ pub(crate) fn active_literal(
     rest: &Value,
 ) -> Value {
     for field in &literal.fields {
-        if let Member::Named(name) = &field.member {
-            let name = name_of(name);
-            // Even an unset key matters: it makes `save` insert.
-            let is_key = flow.catalog.tables[model.table]
-                .key
-                .iter()
-                .any(|key| key == sql_name(flow.catalog, model.table, &name));
-            if is_key || !is_unset(&field.expr) {
-                set_field(flow, model.table, &name);
-            }
+        let name = name_of_member(&field.member);
+        // Even an unset key matters: it makes `save` insert.
+        let is_key = flow.catalog.tables[model.table].is_key(sql_name(flow.catalog, model.table, &name));
+        if is_key || !is_unset(&field.expr) {
+            set_field(flow, model.table, &name);
         }
     }
     let origin = match rest {
@@ -40,9 +35,7 @@ pub(crate) fn active_literal(
 fn is_unset(value: &Expr) -> bool {
     match value {
         Expr::Call(call) => is_unset(&call.func),
-        Expr::Path(path) => {
-            path.path.segments.last().is_some_and(|last| last.ident == "NotSet" || last.ident == "Unchanged")
-        }
+        Expr::Path(path) => matches!(&*last_word(&path.path), "NotSet" | "Unchanged"),
         _ => false,
     }
 }

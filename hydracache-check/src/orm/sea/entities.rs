@@ -13,20 +13,15 @@ pub(crate) fn declare_entities(catalog: &mut Catalog<'_>) {
     let source = catalog.source;
     for (module, name) in table_names(source) {
         let module = &source.modules[module];
-        let mut table = Table {
-            library: Library::SeaOrm,
-            path: module.path.clone(),
-            name: name.to_lowercase(),
-            ..Table::default()
-        };
+        let mut table = Table { library: Library::SeaOrm, name: name.to_lowercase(), ..Table::default() };
         add_columns(&mut table, &module.items);
-        catalog.add_table(table);
+        catalog.add_table(module.path.clone(), table);
     }
     for (module, item) in source.items() {
         if let Item::Enum(item) = item
             && let Some(table) = identifiers(item)
         {
-            catalog.add_table(Table { path: source.path_in(module, &name_of(&item.ident)), ..table });
+            catalog.add_table(source.path_in(module, &name_of(&item.ident)), table);
         }
     }
 }
@@ -102,8 +97,7 @@ fn add_field(table: &mut Table, field: &syn::Field, case: Option<&str>) {
     if settings::has(&field.attrs, "save_as") || settings::has(&field.attrs, "select_as") {
         table.cast_columns.insert(sql_name.clone());
     }
-    let is_option = matches!(&field.ty, syn::Type::Path(declared) if last_word(&declared.path) == "Option");
-    if is_option || settings::has(&field.attrs, "nullable") {
+    if type_name(field) == "Option" || settings::has(&field.attrs, "nullable") {
         table.nullable_columns.insert(sql_name.clone());
     }
     table.columns.insert(spelling(&variant), sql_name.clone());
@@ -112,12 +106,11 @@ fn add_field(table: &mut Table, field: &syn::Field, case: Option<&str>) {
 
 /// Whether the field is a relation in the dense format.
 pub(super) fn holds_rows(field: &syn::Field) -> bool {
-    let syn::Type::Path(declared) = &field.ty else { return false };
-    declared
-        .path
-        .segments
-        .last()
-        .is_some_and(|last| ["HasOne", "HasMany", "BelongsTo"].iter().any(|name| last.ident == name))
+    matches!(&*type_name(field), "HasOne" | "HasMany" | "BelongsTo")
+}
+
+fn type_name(field: &syn::Field) -> String {
+    if let syn::Type::Path(declared) = &field.ty { last_word(&declared.path) } else { String::new() }
 }
 
 fn variants<'a>(items: &'a [Item], name: &str) -> impl Iterator<Item = &'a syn::Variant> {
@@ -142,9 +135,8 @@ fn identifiers(item: &syn::ItemEnum) -> Option<Table> {
     let mut table = Table { library: Library::SeaQuery, name, ..Table::default() };
     for variant in &item.variants {
         let name = name_of(&variant.ident);
-        table
-            .columns
-            .insert(spelling(&name), renamed(&variant.attrs).unwrap_or_else(|| name.to_snake_case()));
+        let sql_name = renamed(&variant.attrs).unwrap_or_else(|| name.to_snake_case());
+        table.columns.insert(spelling(&name), sql_name);
     }
     Some(table)
 }

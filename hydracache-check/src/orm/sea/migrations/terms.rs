@@ -1,6 +1,5 @@
 //! What the check knows about an expression in a migration.
 
-use crate::model::effects::ALL;
 use crate::orm::catalog::Catalog;
 use crate::orm::sea::item_at;
 use crate::orm::value::Value;
@@ -41,8 +40,7 @@ impl Term {
         }
         match item_at(catalog, path).or_else(|| catalog.type_at(path))? {
             Value::Entity(table) => Some(Self::Name(catalog.tables[table].name.clone())),
-            Value::Columns(columns) if columns[0].name != ALL => Some(Self::Name(columns[0].name.clone())),
-            _ => None,
+            other => Some(Self::Name(other.only_column()?.name.clone())),
         }
     }
 
