@@ -8,6 +8,7 @@ use crate::source::variables::Mention;
 use crate::source::{Function, ungrouped};
 
 /// An expression and the methods that are called on it, without `?`, `.await` and `&`.
+#[derive(Clone)]
 pub(super) struct Chain<'a> {
     pub(super) start: &'a Expr,
     pub(super) links: Vec<Link<'a>>,
@@ -31,14 +32,14 @@ impl<'a> Prover<'a> {
     }
 
     pub(super) fn link(&self, call: &'a ExprMethodCall) -> Option<Link<'a>> {
-        let seen = self.trace.get(call)?;
+        let seen = self.flow.trace.get(call)?;
         Some(Link { name: &seen.name, arguments: call.args.iter().collect(), seen, is_certain: true })
     }
 
     /// For a call by path, such as `User::find()`.
     pub(super) fn function_link(&self, expr: &'a Expr) -> Option<Link<'a>> {
         let Expr::Call(call) = expr else { return None };
-        let seen = self.trace.get(call)?;
+        let seen = self.flow.trace.get(call)?;
         // SeaORM generates `find_by_<field>`, but a trait of the program may give that name any meaning.
         let is_namesake = |own: &Function| {
             own.name == seen.name && own.owner.is_some() && own.arity() == Some(call.args.len())
@@ -63,8 +64,8 @@ impl<'a> Prover<'a> {
             Expr::MethodCall(_) if self.helper(expr).is_some() => Some(Chain::of(expr)),
             Expr::MethodCall(call) => {
                 let mut chain = self.chain_from(&call.receiver, stop)?;
-                if let ("apply_if", Some(Expr::Closure(closure))) = (self.link(call)?.name, call.args.last())
-                {
+                let link = self.link(call)?;
+                if let ("apply_if", Some(Expr::Closure(closure))) = (link.name, call.args.last()) {
                     let added = self.chain(&closure.body)?;
                     let query = self.variables.get(self.variables.mention(added.start)?);
                     if !query.is_declared_by(closure.inputs.first()?) {
@@ -72,7 +73,7 @@ impl<'a> Prover<'a> {
                     }
                     chain.add_possible(added);
                 } else {
-                    chain.links.push(self.link(call)?);
+                    chain.links.push(link);
                 }
                 Some(chain)
             }

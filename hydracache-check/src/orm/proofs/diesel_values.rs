@@ -5,9 +5,9 @@ use syn::{Expr, Field, ItemStruct, Member};
 use super::{Columns, Given, Prover};
 use crate::model::bindings::Type;
 use crate::orm::catalog::settings;
-use crate::orm::value::{TableId, Value};
+use crate::orm::value::TableId;
 use crate::orm::{diesel, sea};
-use crate::source::{name_of, words};
+use crate::source::{name_of, name_of_member, words};
 
 /// With these, the column may get another value than the field's, or none.
 const CONVERSIONS: [&str; 4] = ["embed", "serialize_as", "skip_insertion", "skip_update"];
@@ -36,15 +36,11 @@ impl<'a> Prover<'a> {
                 Some(all)
             }
             (Expr::Struct(literal), []) => {
-                let Value::Own(path, _) = self.catalog.value_of_name(self.scope, &words(&literal.path))
-                else {
-                    return None;
-                };
-                let fields = literal.fields.iter().filter_map(|field| match &field.member {
-                    Member::Named(name) => Some((name_of(name), self.given(&field.expr))),
-                    Member::Unnamed(_) => None,
-                });
-                self.columns_of_struct((self.catalog.struct_at(&path)?.1, fields.collect()), table, derive)
+                let declared = self.catalog.value_of_name(self.flow.scope, &words(&literal.path));
+                let (_, item) = self.catalog.struct_with(&declared, &[derive])?;
+                let named = literal.fields.iter().filter(|field| matches!(field.member, Member::Named(_)));
+                let fields = named.map(|field| (name_of_member(&field.member), self.given(&field.expr)));
+                self.columns_of_struct((item, fields.collect()), table, derive)
             }
             (start, [link]) if link.name == "eq" => {
                 let given = self.equality(start, link).map_or(Given::Unknown, |(_, given)| given);
@@ -72,12 +68,8 @@ impl<'a> Prover<'a> {
         Some((self.catalog.struct_at(path)?.1, fields.collect()))
     }
 
-    fn columns_of_struct(
-        &self,
-        (item, fields): Fields<'a>,
-        table: TableId,
-        derive: &str,
-    ) -> Option<Columns<'a>> {
+    fn columns_of_struct(&self, row: Fields<'a>, table: TableId, derive: &str) -> Option<Columns<'a>> {
+        let (item, fields) = row;
         if !settings::has(&item.attrs, derive) {
             return None;
         }

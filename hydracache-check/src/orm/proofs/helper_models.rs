@@ -15,8 +15,8 @@ impl<'a> Prover<'a> {
     /// The only function that a call can mean, and its arguments with the receiver.
     pub(super) fn helper(&self, call: &'a Expr) -> Option<(FunctionId, Vec<&'a Expr>)> {
         let is_foreign = match call {
-            Expr::MethodCall(call) => self.trace.get(call).is_some(),
-            Expr::Call(call) => self.trace.get(call).is_some(),
+            Expr::MethodCall(call) => self.flow.trace.get(call).is_some(),
+            Expr::Call(call) => self.flow.trace.get(call).is_some(),
             _ => return None,
         };
         let name = called_name(call).filter(|_| !is_foreign)?;
@@ -37,7 +37,7 @@ impl<'a> Prover<'a> {
         if self.depth == MAX_NESTED_HELPERS || self.all_effects[id].returns_early {
             return None;
         }
-        let mut flow = Flow::new(self.orms, self.catalog, self.schema, helper);
+        let mut flow = Flow::new(self.flow.orms, self.catalog, self.schema, helper);
         flow.run();
         // As for a read, a fragment may add an `or` to the lookup.
         if flow.findings.has_fragment {
@@ -51,10 +51,7 @@ impl<'a> Prover<'a> {
 
     /// What the caller has for the values of its helper.
     fn passed(&self, columns: Columns<'_>, arguments: &[&'a Expr]) -> Columns<'a> {
-        let mut values = Vec::new();
-        for argument in arguments {
-            values.push(self.operand(argument).map(|operand| operand.value.clone()));
-        }
+        let values: Vec<_> = arguments.iter().map(|own| Some(self.operand(own)?.value.clone())).collect();
         let passed = |given| match given {
             Given::Argument(inner) => inner.passed_as(&values).map(Given::Argument),
             Given::Loaded(inner) => inner.passed_as(&values).map(Given::Loaded),

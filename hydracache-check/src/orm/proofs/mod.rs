@@ -30,9 +30,10 @@ use std::{mem, ptr};
 use syn::Expr;
 use syn::spanned::Spanned;
 
-use super::catalog::{Catalog, Scope};
-use super::flow::{Flow, Orm};
-use super::trace::{Seen, Trace};
+use super::catalog::{Catalog, Library};
+use super::flow::Flow;
+use super::trace::Seen;
+use super::value::TableId;
 use crate::model::bindings::{self, Binding, Operand};
 use crate::model::effects::{ALL, Effects, Kind, Refused};
 use crate::schema::Schema;
@@ -53,14 +54,12 @@ enum Given<'a> {
 type Columns<'a> = BTreeMap<String, Given<'a>>;
 
 struct Prover<'a> {
-    orms: &'a [&'a dyn Orm],
+    flow: &'a Flow<'a>,
     catalog: &'a Catalog<'a>,
     schema: &'a Schema,
-    scope: Scope<'a>,
     function: FunctionId,
     effects: &'a Effects,
     all_effects: &'a [Effects],
-    trace: &'a Trace,
     variables: Variables<'a>,
     /// How many callers wait for the model that this function returns.
     depth: usize,
@@ -111,17 +110,19 @@ fn refused(columns: &Columns<'_>) -> Refused {
 impl<'a> Prover<'a> {
     fn new(flow: &'a Flow<'a>, function: FunctionId, all_effects: &'a [Effects]) -> Self {
         Self {
-            orms: flow.orms,
+            flow,
             catalog: flow.catalog,
             schema: flow.schema,
-            scope: flow.scope,
             function,
             effects: &all_effects[function],
             all_effects,
-            trace: &flow.trace,
             variables: Variables::of(flow.function),
             depth: 0,
         }
+    }
+
+    fn is_diesel(&self, table: TableId) -> bool {
+        self.catalog.tables[table].library == Library::Diesel
     }
 
     fn operand(&self, expr: &Expr) -> Option<&'a Operand> {

@@ -4,10 +4,9 @@ use syn::{Expr, ExprStruct, Member};
 
 use super::chains::Chain;
 use super::filters::columns_of;
-use super::query_ids::Clause;
+use super::query_ids::{Clause, takes_first};
 use super::{Columns, Given, Prover};
-use crate::model::effects::{ALL, Names};
-use crate::orm::catalog::Library;
+use crate::model::effects::ALL;
 use crate::orm::sea::sql_name;
 use crate::orm::table_of_row;
 use crate::orm::value::{TableId, Value};
@@ -42,9 +41,8 @@ impl<'a> Prover<'a> {
         let known = match origin.split_last() {
             None => self.model_at(chain.start, table),
             Some((run, links)) => {
-                let is_lookup = matches!(run.name, "first" | "get_result" | "one" | "require_one");
                 let query = Chain { start: chain.start, links: links.to_vec(), variables: Vec::new() };
-                (is_lookup && run.is_certain && run.seen.table == Some(table))
+                (takes_first(run.name) && run.is_certain && run.seen.table == Some(table))
                     .then(|| self.loaded(&query, table))
             }
         };
@@ -63,6 +61,10 @@ impl<'a> Prover<'a> {
         Some(model)
     }
 
+    pub(super) fn model_in(&self, expr: &'a Expr, table: TableId) -> Model<'a> {
+        self.chain(expr).and_then(|chain| self.model(&chain, table)).unwrap_or_default()
+    }
+
     fn loaded(&self, query: &Chain<'a>, table: TableId) -> Model<'a> {
         // After a join or a selection, the fields may come from other columns.
         let is_whole_row = query.links.iter().all(|link| {
@@ -72,8 +74,8 @@ impl<'a> Prover<'a> {
         let terms = if is_whole_row { self.filters(query, table) } else { None };
         let mut row = columns_of(table, &terms.unwrap_or_default());
         for (column, given) in &mut row {
-            if let (Given::Argument(value), false) = (&given, self.catalog.tables[table].key.contains(column))
-            {
+            let is_key = self.catalog.tables[table].is_key(column);
+            if let (Given::Argument(value), false) = (&given, is_key) {
                 *given = Given::Loaded(value.clone());
             }
         }
@@ -92,9 +94,8 @@ impl<'a> Prover<'a> {
                 call.seen.receiver.entity() == Some(table) || call.is_of(&["ActiveModelTrait", "Default"]);
             return match (call.name, &call.arguments[..]) {
                 ("default" | "new", []) if is_own => {
-                    let set =
-                        self.set_by_hook(table, "new").into_iter().map(|column| (column, Given::Unknown));
-                    Some(Model { row: Columns::new(), set: set.collect(), is_complete: true })
+                    let set = self.set_by_hook(table, "new");
+                    Some(Model { row: Columns::new(), set, is_complete: true })
                 }
                 ("from", [model]) if is_own && call.seen.arguments[0].entity() == Some(table) => {
                     self.model(&self.chain(model)?, table)
@@ -109,12 +110,12 @@ impl<'a> Prover<'a> {
     }
 
     fn literal(&self, literal: &'a ExprStruct, table: TableId) -> Option<Model<'a>> {
-        let declared = self.catalog.value_of_name(self.scope, &words(&literal.path));
+        let declared = self.catalog.value_of_name(self.flow.scope, &words(&literal.path));
         if !matches!(declared, Value::Active(model) if model.table == table) {
             return None;
         }
         let mut model = match &literal.rest {
-            Some(rest) => self.chain(rest).and_then(|rest| self.model(&rest, table)).unwrap_or_default(),
+            Some(rest) => self.model_in(rest, table),
             None => Model { is_complete: true, ..Model::default() },
         };
         for field in &literal.fields {
@@ -144,21 +145,18 @@ impl<'a> Prover<'a> {
     fn apply_changes(&self, mention: Mention, table: TableId, model: &mut Model<'a>) -> Option<()> {
         let variable = self.variables.get(mention);
         let is_harmless = |method: &String| {
-            only_reads(method)
-                || keeps_model(method)
-                || matches!(
-                    &**method,
-                    "delete" | "find_related" | "insert" | "save" | "save_changes" | "update"
-                )
+            let runs = matches!(&**method, "delete" | "insert" | "save" | "save_changes" | "update");
+            runs || method == "find_related" || only_reads(method) || keeps_model(method)
         };
         if variable.is_mutable && !variable.methods.iter().all(is_harmless) {
             return None;
         }
         let known = &self.catalog.tables[table];
         for change in &variable.changed_fields {
-            let column = match known.library {
-                Library::Diesel => known.columns.get(&change.field)?,
-                Library::SeaOrm | Library::SeaQuery => sql_name(self.catalog, table, &change.field),
+            let column = if self.is_diesel(table) {
+                known.columns.get(&change.field)?
+            } else {
+                sql_name(self.catalog, table, &change.field)
             };
             if column == ALL || known.is_key(column) {
                 model.row.clear();
@@ -178,8 +176,9 @@ impl<'a> Prover<'a> {
     }
 
     /// The columns that a method of `ActiveModelBehavior` may set.
-    pub(super) fn set_by_hook(&self, table: TableId, hook: &str) -> Names {
-        self.catalog.tables[table].hook_columns.get(hook).cloned().unwrap_or_default()
+    pub(super) fn set_by_hook(&self, table: TableId, hook: &str) -> Columns<'a> {
+        let columns = self.catalog.tables[table].hook_columns.get(hook).into_iter().flatten();
+        columns.map(|column| (column.clone(), Given::Unknown)).collect()
     }
 
     pub(super) fn has_hook(&self, table: TableId, name: &str) -> bool {

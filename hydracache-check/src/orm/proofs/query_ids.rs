@@ -4,11 +4,10 @@ use syn::{Expr, ExprMethodCall};
 
 use super::chains::{Chain, Link};
 use super::filters::{Terms, columns_of, terms_of};
-use super::{Given, Prover, refused};
+use super::{Columns, Given, Prover, refused};
 use crate::model::bindings::Bindings;
 use crate::model::effects::{Names, overlap};
-use crate::orm::catalog::Library;
-use crate::orm::findings::{Findings, Query};
+use crate::orm::findings::{Findings, Part, Query};
 use crate::orm::value::{Column, TableId, Value};
 use crate::orm::{diesel, sea};
 
@@ -60,16 +59,13 @@ impl<'a> Prover<'a> {
         let run = self.link(call)?;
         let Value::Query(id) = run.seen.receiver else { return None };
         // Diesel's `count` and the `first` of SeaORM's cursor only continue the query.
-        let is_diesel = self.catalog.tables[run.seen.table?].library == Library::Diesel;
-        if run.name == if is_diesel { "count" } else { "first" } {
+        if run.name == if self.is_diesel(run.seen.table?) { "count" } else { "first" } {
             return None;
         }
         // A fragment may have an `or` without parentheses. The columns of a condition that goes to other
         // code count for this function's queries, but that code may apply it to any row.
-        if !(returns_rows(run.name) || counts_rows(run.name))
-            || findings.has_fragment
-            || findings.has_loose_columns
-        {
+        let has_foreign_condition = findings.has_fragment || findings.has_loose_columns;
+        if has_foreign_condition || !(returns_rows(run.name) || counts_rows(run.name)) {
             return None;
         }
         let chain = self.chain(&call.receiver)?;
@@ -82,8 +78,7 @@ impl<'a> Prover<'a> {
             && self.finds_one_row(query.parts[0].table, &terms);
         let outcome = self.outcome_of(call).filter(|_| returns_rows(run.name))?;
         // An `Option` of the first row can be collected too, but it is not the complete list.
-        let takes_first = matches!(run.name, "first" | "get_result" | "one" | "require_one");
-        if outcome.is_list && takes_first && !self.has_one_row(&findings.queries[id], &terms) {
+        if outcome.is_list && takes_first(run.name) && !self.has_one_row(&findings.queries[id], &terms) {
             return None;
         }
         // `HasQuery` may have any clause in its base query.
@@ -113,8 +108,7 @@ impl<'a> Prover<'a> {
 
     /// Diesel puts no parentheses around a fragment, which a helper may return.
     pub(super) fn may_be_fragment(&self, filter: &Link<'a>, table: TableId) -> bool {
-        self.catalog.tables[table].library == Library::Diesel
-            && !filter.seen.arguments.iter().all(Value::is_sql_expression)
+        self.is_diesel(table) && !filter.seen.arguments.iter().all(Value::is_sql_expression)
     }
 
     fn terms_of_start(&self, start: &'a Expr, table: TableId) -> Option<Terms<'a>> {
@@ -128,11 +122,8 @@ impl<'a> Prover<'a> {
             ("belonging_to", [parent]) => {
                 let name = diesel::foreign_key(self.catalog, &call.seen.receiver, &call.seen.arguments[0])?;
                 let key = self.key_of_argument(parent).unwrap_or_default();
-                Some(if let [id] = &key[..] {
-                    vec![(Column { table, name }, id.clone())]
-                } else {
-                    Terms::new()
-                })
+                let [id] = &key[..] else { return Some(Terms::new()) };
+                Some(vec![(Column { table, name }, id.clone())])
             }
             _ => None,
         }
@@ -143,10 +134,8 @@ impl<'a> Prover<'a> {
         match method.split_once("_by_") {
             Some((_, "id")) => self.terms_of_key(table, key),
             Some((_, field)) => {
-                vec![(
-                    Column { table, name: sea::sql_name(self.catalog, table, field).to_owned() },
-                    self.given(key),
-                )]
+                let name = sea::sql_name(self.catalog, table, field).to_owned();
+                vec![(Column { table, name }, self.given(key))]
             }
             None => Terms::new(),
         }
@@ -155,22 +144,18 @@ impl<'a> Prover<'a> {
     /// `find_related` filters by the primary key of its receiver.
     fn terms_of_parent(&self, chain: &Chain<'a>, at: usize) -> Terms<'a> {
         let Value::Model { table, .. } = chain.links[at].seen.receiver else { return Terms::new() };
-        let parent = Chain {
-            start: chain.start,
-            links: chain.links[..at].to_vec(),
-            variables: chain.variables.clone(),
-        };
+        let parent = Chain { links: chain.links[..at].to_vec(), ..chain.clone() };
         let mut row = self.model(&parent, table).unwrap_or_default().row;
         row.retain(|_, given| matches!(given, Given::Argument(_)));
         terms_of(table, row)
     }
 
     fn bind_parts(&self, query: &mut Query, terms: &Terms<'a>) {
-        let of_part = |at: usize| match query.position_of(query.parts[at].table) {
-            Some(_) => self.compared(query.parts[at].table, terms),
+        let of_part = |part: &Part| match query.position_of(part.table) {
+            Some(_) => self.compared(part.table, columns_of(part.table, terms)),
             None => Bindings::new(),
         };
-        let mut all: Vec<_> = (0..query.parts.len()).map(of_part).collect();
+        let mut all: Vec<_> = query.parts.iter().map(of_part).collect();
         self.follow_joins(query, &mut all);
         for (part, bindings) in query.parts.iter_mut().zip(all) {
             part.used.bindings = bindings;
@@ -192,9 +177,9 @@ impl<'a> Prover<'a> {
         }
     }
 
-    pub(super) fn compared(&self, table: TableId, terms: &Terms<'a>) -> Bindings {
+    pub(super) fn compared(&self, table: TableId, columns: Columns<'a>) -> Bindings {
         let name = &self.catalog.tables[table].name;
-        let columns = columns_of(table, terms).into_iter().filter(|(column, _)| self.is_plain(table, column));
+        let columns = columns.into_iter().filter(|(column, _)| self.is_plain(table, column));
         let bindings = columns.filter_map(|(column, given)| {
             let binding = self.binding(&given)?.compared_with(self.schema, name, &column);
             Some((column, binding))
@@ -227,11 +212,12 @@ fn keeps_rows(link: &Link) -> bool {
     }
 }
 
+pub(super) fn takes_first(method: &str) -> bool {
+    matches!(method, "first" | "get_result" | "one" | "require_one")
+}
+
 fn returns_rows(method: &str) -> bool {
-    matches!(
-        method,
-        "all" | "fetch_page" | "first" | "get_result" | "get_results" | "load" | "one" | "require_one"
-    )
+    takes_first(method) || matches!(method, "all" | "fetch_page" | "get_results" | "load")
 }
 
 fn counts_rows(method: &str) -> bool {

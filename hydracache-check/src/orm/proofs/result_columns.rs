@@ -7,11 +7,11 @@ use syn::{Expr, ExprMethodCall};
 use super::chains::Link;
 use super::filters::{Terms, columns_of};
 use super::query_ids::Clause;
-use super::{Given, Prover, Seen};
-use crate::model::bindings::{self, Binding, Bindings, Type};
+use super::{Columns, Given, Prover, Seen};
+use crate::model::bindings::{self, Bindings, Type};
 use crate::model::effects::{Names, ReturnedRows};
 use crate::model::outcome::Outcome;
-use crate::orm::catalog::{Library, settings};
+use crate::orm::catalog::settings;
 use crate::orm::findings::{Findings, Query};
 use crate::orm::value::{QueryId, TableId, Value};
 use crate::orm::{diesel, sea};
@@ -115,7 +115,7 @@ impl<'a> Prover<'a> {
                 *receiver == Value::Unknown && arguments.iter().any(Value::has_columns)
             }
         };
-        !reading.is_empty() && self.trace.all().any(may_read)
+        !reading.is_empty() && self.flow.trace.all().any(may_read)
     }
 
     pub(super) fn finds_one_row(&self, table: TableId, terms: &Terms<'a>) -> bool {
@@ -132,30 +132,19 @@ impl<'a> Prover<'a> {
 
     /// Where the result has the columns of the statement's main table.
     pub(super) fn returned(&self, outcome: &Outcome, links: &[Link<'a>], table: TableId) -> Option<Bindings> {
-        let known = &self.catalog.tables[table];
-        let values: Vec<_> = if known.library == Library::Diesel {
+        let outputs = if self.is_diesel(table) {
             let columns = self.selected(links, table)?.into_iter().zip(self.positions(outcome)?);
-            columns.filter_map(|(column, value)| Some((column?, value?))).collect()
+            columns.filter_map(|(column, value)| Some((column?, Given::Argument(value?.clone())))).collect()
         } else {
             self.named_outputs(outcome, links, table)?
         };
-        let bindings =
-            values.into_iter().filter(|(column, _)| self.is_plain(table, column)).map(|(column, value)| {
-                let binding = Binding::new(self.function, BTreeSet::from([value.clone()])).lenient();
-                (column.clone(), binding.compared_with(self.schema, &known.name, &column))
-            });
-        Some(bindings.collect())
+        Some(self.compared(table, outputs))
     }
 
     /// SeaORM fills a row by the names of its fields.
-    fn named_outputs<'o>(
-        &self,
-        outcome: &'o Outcome,
-        links: &[Link<'a>],
-        table: TableId,
-    ) -> Option<Vec<(String, &'o bindings::Value)>> {
-        let has = |name: &str| links.iter().any(|link| link.name == name);
-        let fields = if has("find_also_related") { &outcome.fields_of_first } else { &outcome.fields };
+    fn named_outputs(&self, outcome: &Outcome, links: &[Link<'a>], table: TableId) -> Option<Columns<'a>> {
+        let has_pairs = links.iter().any(|link| link.name == "find_also_related");
+        let fields = if has_pairs { &outcome.fields_of_first } else { &outcome.fields };
         let is_model = links.iter().all(|link| Clause::of(link.name) != Some(Clause::Selection));
         let plain = if is_model { None } else { Some(self.plain_fields(outcome, links, table)?) };
         let outputs = fields.iter().filter_map(|(field, value)| {
@@ -163,10 +152,8 @@ impl<'a> Prover<'a> {
                 ("last_insert_id", [key]) => key,
                 (field, _) => sea::sql_name(self.catalog, table, field),
             };
-            plain
-                .as_ref()
-                .is_none_or(|plain| column == field && plain.contains(field))
-                .then(|| (column.to_owned(), value))
+            let is_plain = plain.as_ref().is_none_or(|plain| column == field && plain.contains(field));
+            is_plain.then(|| (column.to_owned(), Given::Argument(value.clone())))
         });
         Some(outputs.collect())
     }

@@ -9,7 +9,6 @@ use super::models::Model;
 use super::{Columns, Given, Prover, refused};
 use crate::model::bindings::Bindings;
 use crate::model::effects::{ALL, Names};
-use crate::orm::catalog::Library;
 use crate::orm::findings::{Findings, Write};
 use crate::orm::sea::is_model_write;
 use crate::orm::value::{TableId, Value, Verb, WriteId};
@@ -81,19 +80,19 @@ impl<'a> Prover<'a> {
         }
         write.after = self.stored(table, &statement.assigned);
         write.refused = refused(&statement.assigned);
-        write.refused.extend(refused(&columns_of(table, &statement.filter)));
+        let filter = columns_of(table, &statement.filter);
+        write.refused.extend(refused(&filter));
         write.before = match &statement.conflict {
             // The old row has only the columns of the conflict in common with the new one.
             Some(target) => {
-                let mut inserted = self.stored(table, &statement.inserted);
-                inserted.retain(|column, _| target.contains(column));
-                let old = inserted.into_iter().map(|(column, binding)| {
-                    let binding = binding.in_conflict_with(self.schema, name, &column);
-                    (column, binding)
-                });
-                old.collect()
+                let mut old = self.stored(table, &statement.inserted);
+                old.retain(|column, _| target.contains(column));
+                for (column, binding) in &mut old {
+                    *binding = binding.clone().in_conflict_with(self.schema, name, column);
+                }
+                old
             }
-            None => self.compared(table, &statement.filter),
+            None => self.compared(table, filter),
         };
         if write.verb == Verb::UpdateModel && !statement.assigned.contains_key(ALL) {
             write.assigned = Some(statement.assigned.keys().cloned().collect());
@@ -113,20 +112,12 @@ impl<'a> Prover<'a> {
     /// For `model.update(db)` and the like, which also run the hooks.
     fn write_of_model(&self, model: &'a Expr, run: &Link<'a>, table: TableId) -> Statement<'a> {
         let mut model = self.model_in(model, table);
-        if run.name.ends_with("delete") {
-            if self.has_hook(table, "before_delete") {
-                model = Model::default();
-            }
-        } else {
-            model
-                .set
-                .extend(self.set_by_hook(table, "before_save").into_iter().map(|own| (own, Given::Unknown)));
+        if !run.name.ends_with("delete") {
+            model.set.extend(self.set_by_hook(table, "before_save"));
+        } else if self.has_hook(table, "before_delete") {
+            model = Model::default();
         }
         Statement { writes: run.seen.writes.clone().collect(), ..self.statement_of_model(model, table) }
-    }
-
-    fn model_in(&self, expr: &'a Expr, table: TableId) -> Model<'a> {
-        self.chain(expr).and_then(|chain| self.model(&chain, table)).unwrap_or_default()
     }
 
     fn statement_of_model(&self, model: Model<'a>, table: TableId) -> Statement<'a> {
@@ -141,13 +132,8 @@ impl<'a> Prover<'a> {
         if !is_complete {
             assigned.insert(ALL.to_owned(), Given::Unknown);
         }
-        Statement {
-            filter: terms_of(table, row),
-            inserted: set,
-            assigned,
-            has_one_row: true,
-            ..Statement::default()
-        }
+        let filter = terms_of(table, row);
+        Statement { filter, inserted: set, assigned, has_one_row: true, ..Statement::default() }
     }
 
     fn statement(&self, chain: &Chain<'a>, table: TableId) -> Option<Statement<'a>> {
@@ -157,21 +143,17 @@ impl<'a> Prover<'a> {
             return None;
         }
         let start = self.function_link(chain.start)?;
-        let is_diesel = self.catalog.tables[table].library == Library::Diesel;
         let mut statement = match (start.name, &start.arguments[..]) {
             ("insert_into" | "insert_or_ignore_into" | "update_many" | "delete_many", _) => {
                 Statement::default()
             }
-            ("update" | "delete", [target]) if is_diesel => {
+            ("update" | "delete", [target]) if self.is_diesel(table) => {
                 let filter = match start.seen.arguments[0] {
                     Value::Query(_) => self.filters(&self.chain(target)?, table)?,
                     _ => self.statement_of_model(self.model_in(target, table), table).filter,
                 };
-                Statement {
-                    filter,
-                    has_one_row: matches!(start.seen.arguments[0], Value::Own(..)),
-                    ..Statement::default()
-                }
+                let has_one_row = matches!(start.seen.arguments[0], Value::Own(..));
+                Statement { filter, has_one_row, ..Statement::default() }
             }
             ("insert" | "update" | "delete", [model]) => {
                 self.statement_of_model(self.model_in(model, table), table)
@@ -190,7 +172,6 @@ impl<'a> Prover<'a> {
     }
 
     fn add_clause(&self, link: &Link<'a>, table: TableId, statement: &mut Statement<'a>) -> Option<()> {
-        let is_diesel = self.catalog.tables[table].library == Library::Diesel;
         match (link.name, &link.arguments[..]) {
             ("filter", _) if self.may_be_fragment(link, table) => return None,
             ("filter", [condition]) if link.is_certain => statement.filter.extend(self.terms(condition)),
@@ -201,15 +182,12 @@ impl<'a> Prover<'a> {
             ("set" | "col_expr", _) => {
                 let unknown = || Columns::from([(ALL.to_owned(), Given::Unknown)]);
                 for (column, given) in self.assigned_by(link, table).unwrap_or_else(unknown) {
-                    assign(
-                        &mut statement.assigned,
-                        column,
-                        if link.is_certain { given } else { Given::Unknown },
-                    );
+                    let given = if link.is_certain { given } else { Given::Unknown };
+                    assign(&mut statement.assigned, column, given);
                 }
             }
             ("on_conflict", [target]) => {
-                let columns = if is_diesel {
+                let columns = if self.is_diesel(table) {
                     self.named(target, &link.seen.arguments[0])
                 } else {
                     self.target_of(target)
@@ -234,17 +212,12 @@ impl<'a> Prover<'a> {
 
     fn assigned_by(&self, link: &Link<'a>, table: TableId) -> Option<Columns<'a>> {
         match link.arguments[..] {
-            [changes] if self.catalog.tables[table].library == Library::Diesel => {
-                self.assignments(changes, table, "AsChangeset")
-            }
+            [changes] if self.is_diesel(table) => self.assignments(changes, table, "AsChangeset"),
             [model] => {
                 let assigned = self.statement_of_model(self.model_in(model, table), table).assigned;
                 // The key may be `Unchanged`, and is then not written.
-                self.catalog.tables[table]
-                    .key
-                    .iter()
-                    .all(|key| !assigned.contains_key(key))
-                    .then_some(assigned)
+                let sets_key = assigned.keys().any(|column| self.catalog.tables[table].is_key(column));
+                (!sets_key).then_some(assigned)
             }
             [column, value] => {
                 let plain =
