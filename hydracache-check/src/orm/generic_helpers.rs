@@ -70,11 +70,8 @@ pub(super) fn add_doubts(
         if helper != id && may_call(catalog, effects, helper) && !followed.contains(&helper) {
             let helpers = [helper].into_iter().chain(writes.values().flatten().copied()).collect();
             let line = catalog.source.functions[id].line;
-            effects.statements.push(Statement {
-                line,
-                doubts: vec![Doubt::UnknownArgument { helpers }],
-                ..Statement::default()
-            });
+            let doubts = vec![Doubt::UnknownArgument { helpers }];
+            effects.statements.push(Statement { line, doubts, ..Statement::default() });
         }
     }
 }

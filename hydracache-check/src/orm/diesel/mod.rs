@@ -56,11 +56,8 @@ impl Orm for Diesel {
 
     fn method(&self, flow: &mut Flow<'_>, method: &Method<'_>) -> Option<Value> {
         let catalog = flow.catalog;
-        let mut tables = flow
-            .findings
-            .table_of(&method.receiver)
-            .into_iter()
-            .chain(method.arguments.iter().filter_map(Value::entity));
+        let of_arguments = method.arguments.iter().filter_map(Value::entity);
+        let mut tables = flow.findings.table_of(&method.receiver).into_iter().chain(of_arguments);
         if tables.any(|table| catalog.tables[table].library != Library::Diesel) {
             return None;
         }

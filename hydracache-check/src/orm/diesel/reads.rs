@@ -102,11 +102,8 @@ fn clause(flow: &mut Flow<'_>, id: QueryId, method: &Method<'_>) -> Option<Value
         // These take a column from a table or an alias, and read no rows.
         ("field" | "fields", [_]) | ("primary_key", []) => {
             query.is_consumed = true;
-            return Some(if method.arguments.iter().all(Value::has_known_columns) {
-                Value::Expression
-            } else {
-                Value::Unknown
-            });
+            let is_known = method.arguments.iter().all(Value::has_known_columns);
+            return Some(if is_known { Value::Expression } else { Value::Unknown });
         }
         (name, _)
             if PLAIN_CLAUSES.contains(&name)

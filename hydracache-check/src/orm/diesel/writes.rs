@@ -26,6 +26,7 @@ pub(super) fn call(flow: &mut Flow<'_>, call: &Call<'_>) -> Option<Value> {
 
 pub(super) fn method(flow: &mut Flow<'_>, method: &Method<'_>) -> Option<Value> {
     let receiver = &method.receiver;
+    let is_statement = receiver.is_statement() || *receiver == Value::UnknownSql;
     Some(match (receiver, method.name, method.arguments) {
         (_, "insert_into", [target]) => Value::Write(write(flow, target, Verb::Insert)),
         (_, "do_update", []) => Value::Write(write(flow, receiver, Verb::Update)),
@@ -50,11 +51,7 @@ pub(super) fn method(flow: &mut Flow<'_>, method: &Method<'_>) -> Option<Value> 
             flow.execute(&flow.raw_statement(sql), method.name);
             Value::Unknown
         }
-        (_, "execute", [_])
-            if receiver.is_statement()
-                || *receiver == Value::UnknownSql
-                || flow.may_run_statement(method) =>
-        {
+        (_, "execute", [_]) if is_statement || flow.may_run_statement(method) => {
             flow.execute(receiver, method.name);
             Value::Unknown
         }

@@ -53,18 +53,17 @@ pub(crate) enum Connection {
 impl Method<'_> {
     pub(crate) fn connection(&self) -> Connection {
         let [argument] = self.arguments else { return Connection::No };
-        match argument {
-            Value::Foreign(name) if is_connection_type(name) => Connection::Likely,
-            Value::Own(path, _) if path.last().is_some_and(|name| is_connection_type(name)) => {
-                Connection::Likely
-            }
-            Value::Unknown | Value::Nothing | Value::Constant | Value::Own(..) | Value::Foreign(_)
-                if self.has_word(is_connection_name) =>
-            {
-                Connection::Likely
-            }
-            Value::Unknown | Value::Nothing | Value::Constant => Connection::Possible,
-            _ => Connection::No,
+        let type_name = match argument {
+            Value::Foreign(name) => Some(name),
+            Value::Own(path, _) => path.last(),
+            Value::Unknown | Value::Nothing | Value::Constant => None,
+            _ => return Connection::No,
+        };
+        match type_name {
+            _ if self.has_word(is_connection_name) => Connection::Likely,
+            Some(name) if is_connection_type(name) => Connection::Likely,
+            Some(_) => Connection::No,
+            None => Connection::Possible,
         }
     }
 

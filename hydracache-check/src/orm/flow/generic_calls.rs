@@ -36,10 +36,9 @@ impl Flow<'_> {
         arguments: &[Value],
     ) -> Vec<Option<TableId>> {
         let scope = Scope::of_function(callee.function);
-        let inputs = callee.function.inputs();
         let mut types = types.to_vec();
         let mut tables = Vec::new();
-        for (input, argument) in inputs.zip(arguments) {
+        for (input, argument) in callee.function.inputs().zip(arguments) {
             match (input, argument) {
                 (FnArg::Typed(typed), _) if scope.is_of_any_table(&typed.ty) => {
                     tables.push(self.table_for(argument, verb));

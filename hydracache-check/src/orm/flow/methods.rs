@@ -29,10 +29,8 @@ impl Flow<'_> {
             _ => None,
         };
         let syntax = call.args.iter().collect();
-        self.apply(
-            &Method { name: &name, receiver, arguments: &arguments, syntax, output, usage },
-            Some(call),
-        )
+        let method = Method { name: &name, receiver, arguments: &arguments, syntax, output, usage };
+        self.apply(&method, Some(call))
     }
 
     fn arguments(&mut self, call: &syn::ExprMethodCall, name: &str, receiver: &Value) -> Vec<Value> {
@@ -76,7 +74,8 @@ impl Flow<'_> {
         let first_write = self.findings.writes.len();
         let result = self.orms.iter().find_map(|orm| orm.method(self, method));
         if let Some(call) = call {
-            self.note_call(call, method.name, &method.receiver, method.arguments, first_write);
+            let seen = self.seen(method.name, method.receiver.clone(), method.arguments, first_write);
+            self.trace.add(call, seen);
         }
         if matches!(method.receiver, Value::Built(_) | Value::Own(..) | Value::Unknown) {
             self.findings.has_loose_columns |= method.arguments.iter().any(Value::has_columns);
@@ -120,22 +119,15 @@ impl Flow<'_> {
         if method.receiver.is_statement() {
             self.callees.certain.extend(namesakes.iter().flat_map(|own| &own.extensions));
         }
+        let is_text = matches!(method.receiver, Value::UnknownSql | Value::Text(_) | Value::Constant);
+        let is_awaited = method.usage == Usage::Awaited;
         match &method.receiver {
             // Most methods of a builder return the builder.
-            Value::Query(_)
-            | Value::Write(_)
-            | Value::Built(_)
-            | Value::UnknownSql
-            | Value::Text(_)
-            | Value::Constant
-                if method.usage != Usage::Awaited =>
-            {
-                method.receiver.clone()
+            builder if !is_awaited && (builder.is_statement() || is_text) => builder.clone(),
+            Value::Unknown | Value::Own(..) if is_awaited => {
+                let result = namesakes.and_then(|own| own.async_results.get(&(method.arguments.len() + 1)));
+                result.cloned().unwrap_or_default()
             }
-            Value::Unknown | Value::Own(..) if method.usage == Usage::Awaited => namesakes
-                .and_then(|own| own.async_results.get(&(method.arguments.len() + 1)))
-                .cloned()
-                .unwrap_or_default(),
             _ => Value::Unknown,
         }
     }

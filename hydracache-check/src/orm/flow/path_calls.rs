@@ -65,28 +65,16 @@ impl Flow<'_> {
         }
         let first_write = self.findings.writes.len();
         let result = self.orms.iter().find_map(|orm| orm.call(self, &call));
-        self.note_call(syntax, name, &call.owner.clone().unwrap_or_default(), arguments, first_write);
+        let owner = call.owner.clone().unwrap_or_default();
+        self.trace.add(syntax, self.seen(name, owner, arguments, first_write));
         result.unwrap_or_else(|| foreign_result(&call))
     }
 
-    pub(super) fn note_call<T>(
-        &mut self,
-        call: &T,
-        name: &str,
-        receiver: &Value,
-        arguments: &[Value],
-        first_write: WriteId,
-    ) {
-        self.trace.add(
-            call,
-            Seen {
-                name: name.to_owned(),
-                table: self.findings.table_of(receiver),
-                receiver: receiver.clone(),
-                arguments: arguments.to_vec(),
-                writes: first_write..self.findings.writes.len(),
-            },
-        );
+    /// For a call that an ORM has just read. Its writes begin at `first`.
+    pub(super) fn seen(&self, name: &str, receiver: Value, arguments: &[Value], first: WriteId) -> Seen {
+        let table = self.findings.table_of(&receiver);
+        let writes = first..self.findings.writes.len();
+        Seen { name: name.to_owned(), receiver, table, arguments: arguments.to_vec(), writes }
     }
 
     fn owner(&self, path: &[String]) -> Option<Value> {
@@ -109,7 +97,7 @@ impl Flow<'_> {
                 self.callees.certain.insert(callee.id);
             }
         }
-        shared_result(&callees)
+        callees.iter().map(|callee| callee.result.clone()).reduce(|shared, own| shared.shared_with(&own))
     }
 
     pub(super) fn hand_over(&mut self, arguments: &[Value]) {
@@ -118,11 +106,6 @@ impl Flow<'_> {
             self.findings.has_loose_columns |= argument.has_columns();
         }
     }
-}
-
-fn shared_result(callees: &[&Callee<'_>]) -> Option<Value> {
-    let first = &callees.first()?.result;
-    Some(callees.iter().fold(first.clone(), |shared, callee| shared.shared_with(&callee.result)))
 }
 
 fn foreign_result(call: &Call<'_>) -> Value {

@@ -37,14 +37,11 @@ impl Flow<'_> {
             Pat::Or(or) => or.cases.iter().for_each(|case| self.bind(case, value.clone())),
             Pat::Slice(slice) => slice.elems.iter().for_each(|element| self.bind(element, value.clone())),
             Pat::Tuple(tuple) => {
-                for (at, element) in tuple.elems.iter().enumerate() {
-                    match &value {
-                        Value::Tuple(parts) if parts.len() == tuple.elems.len() => {
-                            self.bind(element, parts[at].clone());
-                        }
-                        _ => self.bind(element, Value::Unknown),
-                    }
-                }
+                let parts = match value {
+                    Value::Tuple(parts) if parts.len() == tuple.elems.len() => parts,
+                    _ => vec![Value::Unknown; tuple.elems.len()],
+                };
+                tuple.elems.iter().zip(parts).for_each(|(element, part)| self.bind(element, part));
             }
             Pat::TupleStruct(wrapper) => self.bind_wrapper(wrapper, &value),
             Pat::Struct(record) => {
@@ -120,11 +117,7 @@ impl Flow<'_> {
                 Some(field) => field,
                 // Another crate's wrapper counts as its content, so its `.0` is the value itself.
                 None if *member == Member::from(0) => owner.clone(),
-                None => self
-                    .catalog
-                    .content_of(owner)
-                    .map(|content| self.field(content, member))
-                    .unwrap_or_default(),
+                None => self.catalog.content_of(owner).map_or(Value::Unknown, |own| self.field(own, member)),
             },
             (_, Member::Named(name)) => sea::field(self, owner, &name_of(name)),
             _ => Value::Unknown,

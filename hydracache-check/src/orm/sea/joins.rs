@@ -58,11 +58,8 @@ fn join_method(flow: &mut Flow<'_>, method: &Method<'_>) -> Option<Value> {
     };
     let is_relation = matches!(target, Value::Entity(_) | Value::Route(_));
     // A generic helper joins to a query whose type is unknown.
-    let id = flow.continued(if is_relation && !method.receiver.is_statement() {
-        &Value::Built(None)
-    } else {
-        &method.receiver
-    })?;
+    let is_generic = is_relation && !method.receiver.is_statement();
+    let id = flow.continued(if is_generic { &Value::Built(None) } else { &method.receiver })?;
     let query = &flow.findings.queries[id];
     let start = match (method.name, &query.row) {
         ("find_also", _) => method.arguments[0].entity(),

@@ -52,30 +52,29 @@ fn filter_by(flow: &mut Flow<'_>, id: QueryId, key: &str) -> Value {
 pub(super) fn method(flow: &mut Flow<'_>, method: &Method<'_>) -> Option<Value> {
     let receiver = &method.receiver;
     let is_statement = receiver.is_statement() || *receiver == Value::UnknownSql;
-    match (receiver, method.name, method.arguments) {
+    let fetches = match (method.name, method.arguments) {
+        ("one" | "all" | "require_one" | "stream" | "count" | "exists", [_]) => {
+            is_statement || may_run(flow, method)
+        }
+        ("fetch" | "fetch_page" | "fetch_and_next" | "into_stream", _) => is_statement,
+        ("paginate", [_, _]) => {
+            matches!(receiver, Value::Unknown | Value::UnknownSql)
+                && flow.catalog.functions_named("paginate").is_none()
+        }
+        _ => false,
+    };
+    Some(match (receiver, method.name, method.arguments) {
         (Value::Query(id), "count" | "exists", [_]) => {
             flow.findings.queries[*id].narrow();
-            return Some(Value::Unknown);
+            Value::Unknown
         }
-        (_, "one" | "all" | "require_one" | "stream" | "count" | "exists", [_])
-            if is_statement || may_run(flow, method) =>
-        {
-            return Some(flow.fetch(receiver, method.name));
-        }
-        (_, "fetch" | "fetch_page" | "fetch_and_next" | "into_stream", _) if is_statement => {
-            return Some(flow.fetch(receiver, method.name));
-        }
-        (Value::Unknown | Value::UnknownSql, "paginate", [_, _])
-            if flow.catalog.functions_named("paginate").is_none() =>
-        {
-            return Some(flow.fetch(receiver, method.name));
-        }
+        _ if fetches => flow.fetch(receiver, method.name),
         (_, "from_raw_sql", [statement]) => {
             let id = flow.continued(receiver)?;
             // The entity gives only the type of the rows.
             flow.findings.queries[id].parts.clear();
             flow.fetch(&flow.raw_statement(statement), method.name);
-            return Some(Value::Query(id));
+            Value::Query(id)
         }
         (_, "into_partial_model" | "stream_partial_model", _) => {
             let id = flow.continued(receiver)?;
@@ -85,7 +84,7 @@ pub(super) fn method(flow: &mut Flow<'_>, method: &Method<'_>) -> Option<Value> 
                 && !matches!(flow.findings.queries[id].row, Value::Tuple(_));
             flow.findings.queries[id].set_narrowed(is_known);
             flow.findings.queries[id].row = row;
-            return Some(Value::Query(id));
+            Value::Query(id)
         }
         (
             _,
@@ -106,11 +105,11 @@ pub(super) fn method(flow: &mut Flow<'_>, method: &Method<'_>) -> Option<Value> 
             [selected, ..],
         ) if is_statement => {
             flow.findings.has_unknown_columns |= !unqualified(selected).has_known_columns();
+            receiver.clone()
         }
         (Value::Query(id), ..) => return clause(flow, *id, method),
         _ => return None,
-    }
-    Some(receiver.clone())
+    })
 }
 
 fn clause(flow: &mut Flow<'_>, id: QueryId, method: &Method<'_>) -> Option<Value> {

@@ -9,14 +9,11 @@ use crate::orm::value::{JoinCondition, Relation, Value};
 use crate::schema::Action;
 
 pub(super) fn call(call: &Call<'_>) -> Option<Value> {
-    match (&call.owner, call.name, call.arguments) {
-        (
-            Some(Value::Entity(from)),
-            "belongs_to" | "has_many" | "has_one" | "has_many_via",
-            [Value::Entity(to), ..],
-        ) => Some(Value::Route(vec![Relation::between(*from, *to)])),
-        _ => None,
-    }
+    let (Some(Value::Entity(from)), [Value::Entity(to), ..]) = (&call.owner, call.arguments) else {
+        return None;
+    };
+    let is_relation = matches!(call.name, "belongs_to" | "has_many" | "has_one" | "has_many_via");
+    is_relation.then(|| Value::Route(vec![Relation::between(*from, *to)]))
 }
 
 pub(super) fn method(flow: &Flow<'_>, method: &Method<'_>) -> Option<Value> {

@@ -78,9 +78,8 @@ pub(super) fn method(flow: &mut Flow<'_>, method: &Method<'_>) -> Option<Value> 
             flow.findings.write(flow.findings.table_of(receiver), verb);
         }
         (Value::OnConflict, "update_column" | "update_columns" | "value" | "values", [assignment, ..]) => {
-            flow.findings
-                .upserted
-                .extend(assigned_columns(assignment).unwrap_or_else(|| vec![ALL.to_owned()]));
+            let columns = assigned_columns(assignment).unwrap_or_else(|| vec![ALL.to_owned()]);
+            flow.findings.upserted.extend(columns);
         }
         (Value::OnConflict, name, _) if name.starts_with("do_nothing") || name.contains("_where") => {}
         (_, "from" | "from_as" | "cross_join", [table, ..])

@@ -31,6 +31,7 @@ pub(super) fn call(flow: &mut Flow<'_>, call: &Call<'_>) -> Option<Value> {
 
 pub(super) fn method(flow: &mut Flow<'_>, method: &Method<'_>) -> Option<Value> {
     let receiver = &method.receiver;
+    let is_exec = method.name == "exec" || method.name.starts_with("exec_with");
     match (receiver, method.name, method.arguments) {
         (_, name, [_]) if is_model_write(name) => return model_write(flow, method),
         (Value::Write(id), "col_expr", [column, _]) => flow.findings.set(*id, column.column_names()),
@@ -41,13 +42,8 @@ pub(super) fn method(flow: &mut Flow<'_>, method: &Method<'_>) -> Option<Value> 
             flow.findings.set(*id, columns.map(|names| names.iter().cloned().collect()));
         }
         (Value::Write(_), "filter" | "validate", _) => {}
-        (_, name, [_]) if name == "exec" || name.starts_with("exec_with") => {
-            if receiver.is_statement() {
-                return Some(flow.fetch(receiver, name));
-            }
-            if !may_run(flow, method) {
-                return None;
-            }
+        (_, name, [_]) if is_exec && receiver.is_statement() => return Some(flow.fetch(receiver, name)),
+        (_, name, [_]) if is_exec && may_run(flow, method) => {
             flow.execute(receiver, name);
             return Some(Value::Unknown);
         }
@@ -73,18 +69,15 @@ fn model_write(flow: &mut Flow<'_>, method: &Method<'_>) -> Option<Value> {
         Value::Active(model) => model,
         Value::Model { table, is_nested } if deletes => ActiveModel { table, origin: Origin::Row, is_nested },
         _ if may_run(flow, method) => {
-            let verbs: &[_] = match method.name {
-                "insert" => &[Verb::Insert],
-                "save" => &[Verb::Insert, Verb::Update],
-                "delete" => &[Verb::Delete],
-                "cascade_delete" => {
-                    flow.findings.unknown_write("its table is unknown");
-                    &[]
+            match method.name {
+                "insert" => _ = flow.findings.write(None, Verb::Insert),
+                "delete" => _ = flow.findings.write(None, Verb::Delete),
+                "cascade_delete" => flow.findings.unknown_write("its table is unknown"),
+                "save" => {
+                    flow.findings.write(None, Verb::Insert);
+                    flow.findings.write(None, Verb::Update);
                 }
-                _ => &[Verb::Update],
-            };
-            for &verb in verbs {
-                flow.findings.write(None, verb);
+                _ => _ = flow.findings.write(None, Verb::Update),
             }
             return Some(Value::Unknown);
         }
