@@ -41,11 +41,8 @@ pub(crate) fn add_bindings(changes: &mut [Change], schema: &Schema) {
 }
 
 fn has_references_to(change: &Change, schema: &Schema) -> bool {
-    schema
-        .tables
-        .values()
-        .flat_map(|table| &table.references)
-        .any(|reference| reference.parent == change.table)
+    let mut references = schema.tables.values().flat_map(|table| &table.references);
+    references.any(|reference| reference.parent == change.table)
 }
 
 /// Each change and foreign key by which a cascade may make a change of this kind.

@@ -17,11 +17,8 @@ pub(crate) fn add_possible(effects: &mut [Effects], schema: &Schema) {
         let mut possible = Vec::new();
         for statement in builders.chain([&effects[id]]).flat_map(|own| &own.statements) {
             let uses = statement.uses.iter().filter_map(|used| continued_use(used, &words, schema)).collect();
-            let changes = statement
-                .changes
-                .iter()
-                .filter_map(|change| continued_change(change, &words, schema))
-                .collect();
+            let changes =
+                statement.changes.iter().filter_map(|own| continued_change(own, &words, schema)).collect();
             possible.push(Statement { line: statement.line, uses, changes, ..Statement::default() });
         }
         effects[id].possible.extend(possible.into_iter().filter(|statement| !statement.is_empty()));

@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 
 use super::views::Views;
-use crate::model::effects::{Change, Kind, Names, Statement, overlap};
+use crate::model::effects::{Change, Kind, Names, overlap};
 use crate::schema::{Schema, Trigger};
 use crate::sql::routine_bodies::{self, Body};
 use crate::tokens::HOLE;
@@ -17,13 +17,9 @@ impl<'a> Triggers<'a> {
     pub(crate) fn of(schema: &'a Schema, views: &Views) -> Self {
         let mut by_table = HashMap::<_, Vec<_>>::new();
         for trigger in &schema.triggers {
-            let body = routine_bodies::read_trigger(trigger, schema);
-            let mut writes = Statement { changes: body.changes, ..Statement::default() };
-            views.add_tables(&mut writes);
-            by_table
-                .entry(&*trigger.table)
-                .or_default()
-                .push((trigger, Body { changes: writes.changes, ..body }));
+            let mut body = routine_bodies::read_trigger(trigger, schema);
+            views.add_changes_behind(&mut body.changes);
+            by_table.entry(&*trigger.table).or_default().push((trigger, body));
         }
         Self { schema, by_table }
     }

@@ -15,20 +15,16 @@ pub(crate) struct Views<'a> {
 
 impl<'a> Views<'a> {
     pub(crate) fn of(schema: &'a Schema) -> Self {
-        let queries = schema
-            .views
-            .iter()
-            .map(|(name, texts)| (&**name, texts.iter().map(|text| sql::read_view(text, schema)).collect()))
-            .collect();
-        let mut policies = HashMap::new();
-        for (name, table) in schema.tables.iter().filter(|(_, table)| !table.policies.is_empty()) {
-            let views = table.policies.values().map(|condition| {
-                sql::read_view(
-                    &format!("create view policy as select 1 from \"{name}\" where {condition}"),
-                    schema,
-                )
-            });
-            policies.insert(&**name, views.collect());
+        let mut queries = HashMap::new();
+        for (name, texts) in &schema.views {
+            queries.insert(&**name, texts.iter().map(|text| sql::read_view(text, schema)).collect());
+        }
+        let mut policies = HashMap::<_, Vec<_>>::new();
+        for (name, table) in &schema.tables {
+            for condition in table.policies.values() {
+                let view = format!("create view policy as select 1 from \"{name}\" where {condition}");
+                policies.entry(&**name).or_default().push(sql::read_view(&view, schema));
+            }
         }
         Self { schema, queries, policies }
     }
@@ -73,9 +69,17 @@ impl<'a> Views<'a> {
         for used in std::mem::take(&mut statement.uses) {
             self.add_use(used, statement, &mut Vec::new());
         }
-        for change in statement.changes.clone() {
-            if self.queries.contains_key(&*change.table) {
-                statement.changes.push(self.change_behind(change));
+        self.add_changes_behind(&mut statement.changes);
+    }
+
+    /// A write to a view changes its main table.
+    pub(crate) fn add_changes_behind(&self, changes: &mut Vec<Change>) {
+        for Change { table, kind, made_by, .. } in changes.clone() {
+            if self.queries.contains_key(&*table) {
+                let mut behind = Statement::default();
+                self.add_use(Use { table, ..Use::default() }, &mut behind, &mut Vec::new());
+                let kind = if let Kind::Update(_) = kind { Kind::Update(all_columns()) } else { kind };
+                changes.push(Change { made_by, ..Change::new(&behind.uses[0].table, kind) });
             }
         }
     }
@@ -88,7 +92,7 @@ impl<'a> Views<'a> {
             outer.rows = None;
         }
         // A policy is a further filter, so a change of its columns may bring in a row.
-        if self.schema.tables.get(&outer.table).is_some_and(|table| !table.policies.is_empty()) {
+        if self.policies.contains_key(&*outer.table) {
             outer.rows = None;
         }
         if let Some(definitions) = self.queries.get(&*outer.table)
@@ -136,14 +140,6 @@ impl<'a> Views<'a> {
         used.table = self.schema.current_name(&used.table).to_owned();
         self.schema.add_new_names(&used.table, &mut used.columns);
         self.schema.add_new_names(&used.table, &mut used.filters);
-    }
-
-    /// A write to a view changes its main table.
-    fn change_behind(&self, change: Change) -> Change {
-        let mut behind = Statement::default();
-        self.add_use(Use { table: change.table, ..Use::default() }, &mut behind, &mut Vec::new());
-        let kind = if let Kind::Update(_) = change.kind { Kind::Update(all_columns()) } else { change.kind };
-        Change { made_by: change.made_by, ..Change::new(&behind.uses[0].table, kind) }
     }
 }
 

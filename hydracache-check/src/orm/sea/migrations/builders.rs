@@ -95,12 +95,10 @@ impl Builder {
             ("drop_column" | "drop_column_if_exists", [column]) => {
                 Some(Step::Remove(format!(r#"alter table "{}" drop column "{}""#, table?, column.name()?)))
             }
-            ("rename_column", [old, new]) => Some(Step::Add(format!(
-                r#"alter table "{}" rename column "{}" to "{}""#,
-                table?,
-                old.name()?,
-                new.name()?
-            ))),
+            ("rename_column", [old, new]) => {
+                let columns = format!(r#""{}" to "{}""#, old.name()?, new.name()?);
+                Some(Step::Add(format!(r#"alter table "{}" rename column {columns}"#, table?)))
+            }
             _ => None,
         }
     }
