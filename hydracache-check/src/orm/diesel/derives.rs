@@ -6,6 +6,7 @@ use super::read_all;
 use super::table_macros::table_named;
 use crate::model::effects::ALL;
 use crate::orm::catalog::{Catalog, Scope, Table, settings};
+use crate::orm::findings::Clause;
 use crate::orm::flow::Flow;
 use crate::orm::value::{Column, TableId, Value};
 use crate::source::name_of;
@@ -63,7 +64,7 @@ pub(super) fn select(flow: &mut Flow<'_>, row: &Value) -> Option<Value> {
             } else {
                 let table = table?;
                 let name = column_of(&catalog.tables[table], field).unwrap_or(ALL).to_owned();
-                flow.findings.mention(&Column { table, name });
+                flow.findings.mention(&Column { table, name }, Clause::Selection);
             }
         }
         Some(Value::Selection(path.clone()))

@@ -2,7 +2,7 @@
 
 use super::{derives, read_all, row_table};
 use crate::model::effects::ALL;
-use crate::orm::findings::{Join, Part};
+use crate::orm::findings::{Clause, Join, Outputs, Part};
 use crate::orm::flow::{Call, Flow, Method};
 use crate::orm::value::{Column, Equality, Operand, QueryId, Relation, TableId, Value};
 
@@ -44,7 +44,7 @@ pub(super) fn call(flow: &mut Flow<'_>, call: &Call<'_>) -> Option<Value> {
         (None, "sql", [sql]) if call.may_be_from("diesel") => flow.fragment(sql),
         (None, "count_star", []) => Value::Expression,
         (None, "exists", [Value::Query(id)]) => {
-            flow.findings.queries[*id].narrow();
+            flow.findings.queries[*id].select(Outputs::Listed);
             Value::Expression
         }
         (None, "select" | "copy_to", [_]) if call.may_be_from("diesel") => Value::Built(None),
@@ -97,7 +97,7 @@ fn clause(flow: &mut Flow<'_>, id: QueryId, method: &Method<'_>) -> Option<Value
         ("filter", [condition]) => query.filter(condition, flow.catalog, flow.schema),
         ("or_filter", [_]) => query.widen(),
         ("single_value", []) => return Some(Value::Expression),
-        ("count", []) => query.narrow(),
+        ("count", []) => query.select(Outputs::Listed),
         ("on", [condition]) => query.join_condition = Some(condition.clone()),
         // These take a column from a table or an alias, and read no rows.
         ("field" | "fields", [_]) | ("primary_key", []) => {
@@ -127,7 +127,7 @@ fn selection(flow: &mut Flow<'_>, row: &Value) -> Value {
 
 fn select(flow: &mut Flow<'_>, id: QueryId, selection: &Value) -> Value {
     let query = &mut flow.findings.queries[id];
-    query.set_narrowed(selection.has_known_columns());
+    query.select(if selection.has_known_columns() { Outputs::Listed } else { Outputs::All });
     query.row = row_of(selection);
     Value::Query(id)
 }
@@ -145,7 +145,7 @@ fn children(flow: &mut Flow<'_>, row: &Value, parent: &Value) -> Option<Value> {
     let mut part = Part::whole(table);
     match derives::foreign_key(flow.catalog, row, parent) {
         Some(column) => _ = part.used.selectors.insert(column),
-        None => flow.findings.filter_by(&Column { table, name: ALL.to_owned() }),
+        None => flow.findings.mention(&Column { table, name: ALL.to_owned() }, Clause::Filter),
     }
     Some(Value::Query(flow.findings.query(vec![part], Value::Unknown)))
 }
@@ -154,7 +154,7 @@ fn join(flow: &mut Flow<'_>, id: QueryId, other: &Value, join: Join) {
     let Some(other) = flow.continued(other) else { return flow.findings.unknown_read("a joined table") };
     let other = flow.findings.consume(other);
     let query = &mut flow.findings.queries[id];
-    let selects_all = !query.is_narrowed;
+    let selects_all = query.outputs == Outputs::All;
     let mut parts = other.parts.into_iter().map(|part| Part { selects_all, ..part });
     let Some(mut joined) = parts.next() else { return };
     let relation = match (&other.join_condition, query.main_table()) {

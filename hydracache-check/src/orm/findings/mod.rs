@@ -8,7 +8,7 @@ mod statements;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-pub(crate) use self::query::{Join, JoinKeys, Part, Query};
+pub(crate) use self::query::{Join, JoinKeys, Outputs, Part, Query};
 use super::value::{Column, QueryId, TableId, Value, Verb, WriteId};
 use crate::model::bindings::Bindings;
 use crate::model::effects::{ALL, Doubt, Names, Refused};
@@ -43,12 +43,22 @@ pub(crate) struct Findings {
     doubts: Vec<(usize, Doubt)>,
 }
 
+/// The part of a statement that an expression is in.
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) enum Clause {
+    Unknown,
+    Filter,
+    Selection,
+    Order,
+    Other,
+}
+
 #[derive(Default)]
 struct Mentions {
     columns: Names,
     filters: Names,
     order: Names,
-    /// Those outside a selection and an order.
+    /// Those outside a selection, a filter and an order.
     others: Names,
 }
 
@@ -106,19 +116,16 @@ impl Findings {
         self.assigned.entry(table).or_default().insert(column.to_owned());
     }
 
-    pub(crate) fn mention(&mut self, column: &Column) {
-        self.mentions.entry(column.table).or_default().columns.insert(column.name.clone());
-    }
-
-    pub(crate) fn filter_by(&mut self, column: &Column) {
-        self.mention(column);
-        self.mentions.entry(column.table).or_default().filters.insert(column.name.clone());
-    }
-
-    /// Notes a column that the function does not only select.
-    pub(crate) fn decide_by(&mut self, column: &Column, is_order: bool) {
+    pub(crate) fn mention(&mut self, column: &Column, clause: Clause) {
         let mentions = self.mentions.entry(column.table).or_default();
-        if is_order { &mut mentions.order } else { &mut mentions.others }.insert(column.name.clone());
+        mentions.columns.insert(column.name.clone());
+        let deciding = match clause {
+            Clause::Selection => return,
+            Clause::Filter => &mut mentions.filters,
+            Clause::Order => &mut mentions.order,
+            Clause::Unknown | Clause::Other => &mut mentions.others,
+        };
+        deciding.insert(column.name.clone());
     }
 
     pub(crate) fn has_condition_on(&self, table: TableId) -> bool {

@@ -14,14 +14,21 @@ pub(crate) struct Query {
     pub(crate) row: Value,
     /// Diesel's `on`, for the join that takes this query.
     pub(crate) join_condition: Option<Value>,
-    /// Whether it lists the columns to select.
-    pub(crate) is_narrowed: bool,
+    pub(crate) outputs: Outputs,
     /// Whether another query or a write has taken its place.
     pub(crate) is_consumed: bool,
     /// Whether it has a join that is neither an inner nor a left one.
     pub(crate) has_right_join: bool,
     /// Of a join: a row of the second table matters only if it has the value of the first column.
     pub(crate) equal_columns: Vec<(Column, Column)>,
+}
+
+/// The columns that a query selects. A later variant has more.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Outputs {
+    Listed,
+    #[default]
+    All,
 }
 
 /// One table in a query.
@@ -62,18 +69,10 @@ impl Query {
         self.parts.first().map(|part| part.table)
     }
 
-    pub(crate) fn narrow(&mut self) {
-        self.set_narrowed(true);
-    }
-
-    pub(crate) fn select_all(&mut self) {
-        self.set_narrowed(false);
-    }
-
-    pub(crate) fn set_narrowed(&mut self, is_narrowed: bool) {
-        self.is_narrowed = is_narrowed;
+    pub(crate) fn select(&mut self, outputs: Outputs) {
+        self.outputs = outputs;
         for part in &mut self.parts {
-            part.selects_all = !is_narrowed;
+            part.selects_all = outputs == Outputs::All;
         }
     }
 
@@ -158,7 +157,7 @@ impl Query {
 
     /// Makes this query cover `other`, which another branch has built.
     pub(crate) fn cover(&mut self, other: Self) {
-        self.is_narrowed &= other.is_narrowed;
+        self.outputs = self.outputs.max(other.outputs);
         self.equal_columns.retain(|pair| other.equal_columns.contains(pair));
         for (at, theirs) in other.parts.into_iter().enumerate() {
             match self.parts.get_mut(at) {

@@ -3,7 +3,7 @@
 use syn::visit::{self, Visit};
 use syn::{Expr, Lit};
 
-use super::{Clause, Flow, Usage};
+use super::{Flow, Usage};
 use crate::orm::sea;
 use crate::orm::value::Value;
 use crate::source::{FunctionKind, ungrouped, words};
@@ -13,13 +13,7 @@ impl Flow<'_> {
         let value = self.evaluate(expr);
         if let Value::Columns(columns) = &value {
             for column in columns {
-                match self.clause {
-                    Clause::Filter => self.findings.filter_by(column),
-                    _ => self.findings.mention(column),
-                }
-                if self.clause != Clause::Selection {
-                    self.findings.decide_by(column, self.clause == Clause::Order);
-                }
+                self.findings.mention(column, self.clause);
             }
         }
         if let Value::Own(path, _) = &value {

@@ -21,7 +21,7 @@ use self::call_graph::Callees;
 pub(crate) use self::call_site::{Call, Connection, Method, Usage};
 pub(crate) use self::library::Orm;
 use super::catalog::{Catalog, Scope};
-use super::findings::Findings;
+use super::findings::{Clause, Findings};
 use super::trace::Trace;
 use super::value::Value;
 use crate::schema::Schema;
@@ -45,16 +45,6 @@ pub(crate) struct Flow<'a> {
     variables: Vec<(String, Value)>,
     clause: Clause,
     scopes: usize,
-}
-
-/// The part of a statement that the current expression is in.
-#[derive(Clone, Copy, PartialEq)]
-enum Clause {
-    Unknown,
-    Filter,
-    Selection,
-    Order,
-    Other,
 }
 
 impl<'a> Flow<'a> {

@@ -34,7 +34,7 @@ impl Flow<'_> {
         // A condition may be stored in a variable before a filter takes it.
         if self.clause == Clause::Unknown && !matches!(method.name, "asc" | "desc") {
             for column in columns {
-                self.findings.filter_by(column);
+                self.findings.mention(column, Clause::Filter);
             }
         }
         match (method.receiver.only_column(), method.name, method.arguments) {

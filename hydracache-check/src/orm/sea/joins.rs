@@ -1,7 +1,7 @@
 //! Joins, related rows and loaders.
 
 use crate::model::effects::{ALL, all_columns};
-use crate::orm::findings::{Join, JoinKeys, Part};
+use crate::orm::findings::{Join, JoinKeys, Outputs, Part};
 use crate::orm::flow::{Flow, Method};
 use crate::orm::value::{QueryId, Relation, TableId, Value};
 
@@ -28,29 +28,26 @@ pub(super) fn method(flow: &mut Flow<'_>, method: &Method<'_>) -> Option<Value> 
 }
 
 const UNKNOWN_RELATION: &str = "a relation or a joined table";
+const FINDS_PAIRS: [&str; 5] = [
+    "find_also_related",
+    "find_also_linked",
+    "find_with_related",
+    "find_with_linked",
+    "find_with_linked_recursive",
+];
 
 fn join_method(flow: &mut Flow<'_>, method: &Method<'_>) -> Option<Value> {
-    let (target, join, is_selected) = match (method.name, method.arguments) {
-        ("inner_join" | "reverse_join", [target]) | ("has_related", [target, _]) => {
-            (target, Join::Inner, false)
+    let (target, join) = match (method.name, method.arguments) {
+        ("inner_join" | "reverse_join" | "find_both_related", [target]) | ("has_related", [target, _]) => {
+            (target, Join::Inner)
         }
-        ("left_join" | "left_join_linked", [target]) => (target, Join::Left, false),
-        ("right_join", [target]) => (target, Join::Other, false),
+        ("left_join" | "left_join_linked" | "and_also_related" | "with", [target])
+        | ("find_also", [_, target]) => (target, Join::Left),
+        (name, [target]) if FINDS_PAIRS.contains(&name) => (target, Join::Left),
+        ("right_join", [target]) => (target, Join::Other),
         ("join" | "join_rev", [_, target]) | ("join_as" | "join_as_rev", [_, target, _]) => {
-            (target, join_type(method), false)
+            (target, join_type(method))
         }
-        ("find_both_related", [target]) => (target, Join::Inner, true),
-        (
-            "find_also_related"
-            | "find_with_related"
-            | "find_also_linked"
-            | "find_with_linked"
-            | "find_with_linked_recursive"
-            | "and_also_related"
-            | "with",
-            [target],
-        )
-        | ("find_also", [_, target]) => (target, Join::Left, true),
         ("select_also" | "select_with" | "select_two_required", [target]) => {
             return select_also(flow, &method.receiver, target);
         }
@@ -74,8 +71,9 @@ fn join_method(flow: &mut Flow<'_>, method: &Method<'_>) -> Option<Value> {
         _ => route(flow, start, target),
     };
     let end = follow(flow, id, route, target, join);
+    let is_selected = method.name.starts_with("find_") || method.name == "and_also_related";
     if method.name == "with" {
-        flow.findings.queries[id].select_all();
+        flow.findings.queries[id].select(Outputs::All);
     } else if is_selected {
         select_also(flow, &Value::Query(id), &end.map(Value::Entity).unwrap_or_default());
     }
@@ -154,7 +152,7 @@ fn select_also(flow: &mut Flow<'_>, receiver: &Value, target: &Value) -> Option<
             Some(part) => part.selects_all = true,
             None => query.parts.push(Part::whole(table)),
         },
-        None => query.select_all(),
+        None => query.select(Outputs::All),
     }
     let mut rows = match std::mem::take(&mut query.row) {
         Value::Tuple(rows) => rows,

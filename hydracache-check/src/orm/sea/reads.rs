@@ -4,7 +4,7 @@ use super::sql_name;
 use super::writes::may_run;
 use crate::model::effects::ALL;
 use crate::orm::catalog::{Scope, settings};
-use crate::orm::findings::Part;
+use crate::orm::findings::{Clause, Outputs, Part};
 use crate::orm::flow::{Call, Flow, Method};
 use crate::orm::value::{Column, QueryId, TableId, Value};
 use crate::source::name_of;
@@ -12,10 +12,12 @@ use crate::source::name_of;
 pub(super) fn call(flow: &mut Flow<'_>, call: &Call<'_>) -> Option<Value> {
     Some(match (call.owner.as_ref()?, call.name, call.arguments) {
         (_, "find_by_statement", [statement]) => flow.raw_statement(statement),
-        (Value::Entity(table), "find", []) => Value::Query(find(flow, *table, false)),
-        (Value::Entity(table), "load", []) => Value::Query(find(flow, *table, true)),
-        (Value::Entity(table), name, [_]) if name.starts_with("find_by_") => {
-            let id = find(flow, *table, false);
+        (&Value::Entity(table), "find", []) => Value::Query(find(flow, table, Value::model(table))),
+        (&Value::Entity(table), "load", []) => {
+            Value::Query(find(flow, table, Value::Model { table, is_nested: true }))
+        }
+        (&Value::Entity(table), name, [_]) if name.starts_with("find_by_") => {
+            let id = find(flow, table, Value::model(table));
             filter_by(flow, id, name.strip_prefix("find_by_")?)
         }
         // `Column::iter()` and `Column::from_str(..)` can give any column.
@@ -30,8 +32,8 @@ pub(super) fn call(flow: &mut Flow<'_>, call: &Call<'_>) -> Option<Value> {
     })
 }
 
-fn find(flow: &mut Flow<'_>, table: TableId, is_nested: bool) -> QueryId {
-    flow.findings.query(vec![Part::whole(table)], Value::Model { table, is_nested })
+fn find(flow: &mut Flow<'_>, table: TableId, row: Value) -> QueryId {
+    flow.findings.query(vec![Part::whole(table)], row)
 }
 
 /// `key` is `id` for the primary key, or the name of a unique key.
@@ -44,7 +46,7 @@ fn filter_by(flow: &mut Flow<'_>, id: QueryId, key: &str) -> Value {
         if column.name != ALL {
             main.used.selectors.insert(column.name.clone());
         }
-        flow.findings.filter_by(&column);
+        flow.findings.mention(&column, Clause::Filter);
     }
     Value::Query(id)
 }
@@ -65,7 +67,7 @@ pub(super) fn method(flow: &mut Flow<'_>, method: &Method<'_>) -> Option<Value> 
     };
     Some(match (receiver, method.name, method.arguments) {
         (Value::Query(id), "count" | "exists", [_]) => {
-            flow.findings.queries[*id].narrow();
+            flow.findings.queries[*id].select(Outputs::Listed);
             Value::Unknown
         }
         _ if fetches => flow.fetch(receiver, method.name),
@@ -82,7 +84,7 @@ pub(super) fn method(flow: &mut Flow<'_>, method: &Method<'_>) -> Option<Value> 
             // The turbofish of a pair has a second type, which `output` lacks.
             let is_known = select_partial(flow, &row).is_some()
                 && !matches!(flow.findings.queries[id].row, Value::Tuple(_));
-            flow.findings.queries[id].set_narrowed(is_known);
+            flow.findings.queries[id].select(if is_known { Outputs::Listed } else { Outputs::All });
             flow.findings.queries[id].row = row;
             Value::Query(id)
         }
@@ -116,8 +118,8 @@ fn clause(flow: &mut Flow<'_>, id: QueryId, method: &Method<'_>) -> Option<Value
     let query = &mut flow.findings.queries[id];
     match (method.name, method.arguments) {
         ("filter" | "and_where", [condition]) => query.filter(condition, flow.catalog, flow.schema),
-        ("select_only", []) => query.narrow(),
-        ("select_except", [_]) => query.select_all(),
+        ("select_only", []) => query.select(Outputs::Listed),
+        ("select_except", [_]) => query.select(Outputs::All),
         ("into_model" | "into_tuple" | "into_json" | "into_values", []) => {
             query.row = method.output.clone().unwrap_or_default();
         }
@@ -153,7 +155,8 @@ fn select_partial(flow: &mut Flow<'_>, row: &Value) -> Option<()> {
                 let table = table?;
                 let name =
                     settings::text(&field.attrs, "from_col").or_else(|| field.ident.as_ref().map(name_of))?;
-                flow.findings.mention(&Column { table, name: sql_name(catalog, table, &name).to_owned() });
+                let name = sql_name(catalog, table, &name).to_owned();
+                flow.findings.mention(&Column { table, name }, Clause::Selection);
             }
         }
         is_known.then_some(())

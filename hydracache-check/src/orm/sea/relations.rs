@@ -11,6 +11,13 @@ use crate::orm::value::{JoinCondition, Relation, TableId, Value};
 use crate::schema::Schema;
 use crate::source::{Function, name_of, words};
 
+/// The entity that declares a relation. Only a child's columns are a foreign key.
+#[derive(Clone, Copy, PartialEq)]
+enum Side {
+    Parent,
+    Child,
+}
+
 pub(crate) fn declare_relations(catalog: &mut Catalog<'_>, schema: &Schema) {
     let source = catalog.source;
     for (module, item) in source.items() {
@@ -54,7 +61,8 @@ fn declare_variant(catalog: &mut Catalog<'_>, scope: Scope<'_>, table: TableId, 
         ["belongs_to", "has_many", "has_one"].iter().find_map(|key| settings::path(&variant.attrs, key));
     if let Some(to) = target.and_then(|path| catalog.value_of_name(scope, &path).entity()) {
         let relation = from_attributes(catalog, scope, table, to, &variant.attrs);
-        add(catalog, &name_of(&variant.ident), relation, settings::has(&variant.attrs, "belongs_to"));
+        let side = if settings::has(&variant.attrs, "belongs_to") { Side::Child } else { Side::Parent };
+        add(catalog, &name_of(&variant.ident), relation, side);
     }
 }
 
@@ -77,8 +85,8 @@ fn declare_field(catalog: &mut Catalog<'_>, scope: Scope<'_>, table: TableId, fi
         catalog.tables[table].relations.entry(spelling(&reverse)).or_insert(relation.reversed());
     }
     catalog.tables[table].related.entry(to).or_insert(vec![Relation::between(table, to)]);
-    let is_foreign_key = !settings::has(&field.attrs, "has_many") && !settings::has(&field.attrs, "has_one");
-    add(catalog, &name.unwrap_or_default(), relation, is_foreign_key);
+    let is_parent = settings::has(&field.attrs, "has_many") || settings::has(&field.attrs, "has_one");
+    add(catalog, &name.unwrap_or_default(), relation, if is_parent { Side::Parent } else { Side::Child });
 }
 
 fn from_attributes(
@@ -108,9 +116,9 @@ fn columns(catalog: &Catalog<'_>, table: TableId, settings: &[Attribute], key: &
     names.filter(|name| !name.is_empty()).map(|name| sql_name(catalog, table, name).to_owned()).collect()
 }
 
-fn add(catalog: &mut Catalog<'_>, name: &str, relation: Relation, is_foreign_key: bool) {
+fn add(catalog: &mut Catalog<'_>, name: &str, relation: Relation, side: Side) {
     let table = &mut catalog.tables[relation.from];
-    if is_foreign_key && !relation.from_columns.is_empty() {
+    if side == Side::Child && !relation.from_columns.is_empty() {
         table.foreign_keys.push(relation.clone());
     }
     table.relations.insert(spelling(name), relation);
@@ -124,7 +132,7 @@ fn declare_arms(catalog: &mut Catalog<'_>, schema: &Schema, function: &Function)
             && let Some(name) = words(&variant.path).pop()
             && let Some(relation) = single(Flow::new(&[&SeaOrm], catalog, schema, function).value(&arm.body))
         {
-            add(catalog, &name, relation, true);
+            add(catalog, &name, relation, Side::Child);
         }
     }
 }
