@@ -56,13 +56,10 @@ impl Key {
 impl<'a> Namesakes<'a> {
     fn add(&mut self, callee: Callee<'a>) {
         let function = callee.function;
-        if let Some(signature) = &function.signature
-            && signature.receiver().is_some()
-        {
-            self.has_unary_method |= signature.inputs.len() == 2;
-            if signature.asyncness.is_some() {
-                let shared =
-                    self.async_results.entry(signature.inputs.len()).or_insert(callee.result.clone());
+        if let Some(arity) = function.arity_as_method() {
+            self.has_unary_method |= arity == 2;
+            if function.is_async() {
+                let shared = self.async_results.entry(arity).or_insert(callee.result.clone());
                 *shared = shared.shared_with(&callee.result);
             }
         }

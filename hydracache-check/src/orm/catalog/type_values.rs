@@ -206,15 +206,12 @@ pub(crate) fn type_arguments(path: &syn::Path) -> Vec<&Type> {
     let Some(PathArguments::AngleBracketed(list)) = path.segments.last().map(|last| &last.arguments) else {
         return Vec::new();
     };
-    let mut types = Vec::new();
-    for argument in &list.args {
-        match argument {
-            GenericArgument::Type(content) => types.push(content),
-            GenericArgument::AssocType(content) => types.push(&content.ty),
-            _ => {}
-        }
-    }
-    types
+    let types = list.args.iter().filter_map(|argument| match argument {
+        GenericArgument::Type(content) => Some(content),
+        GenericArgument::AssocType(content) => Some(&content.ty),
+        _ => None,
+    });
+    types.collect()
 }
 
 fn is_bound_of_table(bound: &TypeParamBound) -> bool {

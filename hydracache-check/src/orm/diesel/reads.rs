@@ -91,6 +91,7 @@ pub(super) fn method(flow: &mut Flow<'_>, method: &Method<'_>) -> Option<Value> 
 }
 
 fn clause(flow: &mut Flow<'_>, id: QueryId, method: &Method<'_>) -> Option<Value> {
+    let is_own = flow.catalog.functions_named(method.name).is_some();
     let query = &mut flow.findings.queries[id];
     match (method.name, method.arguments) {
         ("find", [_]) => query.find_by_key(flow.catalog, flow.schema),
@@ -105,13 +106,7 @@ fn clause(flow: &mut Flow<'_>, id: QueryId, method: &Method<'_>) -> Option<Value
             let is_known = method.arguments.iter().all(Value::has_known_columns);
             return Some(if is_known { Value::Expression } else { Value::Unknown });
         }
-        (name, _)
-            if PLAIN_CLAUSES.contains(&name)
-                || flow.catalog.functions_named(name).is_some()
-                || query.parts.is_empty() =>
-        {
-            return None;
-        }
+        (name, _) if PLAIN_CLAUSES.contains(&name) || is_own || query.parts.is_empty() => return None,
         // Another crate's extension may join any table.
         (name, _) => flow.findings.unknown_read(&format!("what `{name}` adds to the query")),
     }

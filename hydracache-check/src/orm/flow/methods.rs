@@ -13,14 +13,11 @@ impl Flow<'_> {
         let receiver = self.value(&call.receiver);
         let arguments = self.arguments(call, &name, &receiver);
         self.move_to(call.method.span());
-        if let (
-            "push" | "push_back" | "push_str" | "extend" | "append",
-            [element],
-            Usage::Discarded,
-            Expr::Path(_),
-        ) = (name.as_str(), arguments.as_slice(), usage, &*call.receiver)
-            && !matches!(receiver, Value::Own(..) | Value::Foreign(_) | Value::Built(_) | Value::Unknown)
-        {
+        let adds = matches!(&*name, "push" | "push_back" | "push_str" | "extend" | "append");
+        let is_opaque =
+            matches!(receiver, Value::Own(..) | Value::Foreign(_) | Value::Built(_) | Value::Unknown);
+        let grows_variable = adds && !is_opaque && matches!(*call.receiver, Expr::Path(_));
+        if grows_variable && let ([element], Usage::Discarded) = (&arguments[..], usage) {
             self.assign(&call.receiver, element.clone());
             return Value::Nothing;
         }
@@ -96,10 +93,8 @@ impl Flow<'_> {
         }
         callees.retain(|callee| callee.function.arity_as_method().is_some());
         let for_arguments = match (receiver, &callees[..]) {
-            (Value::Own(_, arguments), [only])
-                if !arguments.is_empty() && only.result != Value::Built(None) =>
-            {
-                catalog.result_for(only.function, arguments)
+            (Value::Own(_, types), [only]) if !types.is_empty() && only.result != Value::Built(None) => {
+                catalog.result_for(only.function, types)
             }
             _ => None,
         };

@@ -53,14 +53,9 @@ impl Flow<'_> {
             && self.orms.iter().any(|orm| orm.is_method_call(&call))
         {
             let syntax = syntax.args.iter().skip(1).collect();
-            let method = Method {
-                name,
-                receiver: receiver.clone(),
-                arguments: rest,
-                syntax,
-                output: None,
-                usage: Usage::Other,
-            };
+            let receiver = receiver.clone();
+            let usage = Usage::Other;
+            let method = Method { name, receiver, arguments: rest, syntax, output: None, usage };
             return self.apply(&method, None);
         }
         let first_write = self.findings.writes.len();

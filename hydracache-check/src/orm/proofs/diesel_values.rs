@@ -98,9 +98,8 @@ impl<'a> Prover<'a> {
         };
         if let Some(table) = self.catalog.type_at(path)?.entity() {
             let key = self.catalog.tables[table].key.iter();
-            return Some(
-                key.map(|key| find(&|name| sea::sql_name(self.catalog, table, name) == key)).collect(),
-            );
+            let parts = key.map(|key| find(&|name| sea::sql_name(self.catalog, table, name) == key));
+            return Some(parts.collect());
         }
         let key = diesel::key_of_struct(item).into_iter().map(|key| {
             find(&|name| field_named(item, name).and_then(diesel::rust_name).as_ref() == Some(&key))
