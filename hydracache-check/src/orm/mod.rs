@@ -84,7 +84,7 @@ pub(crate) fn read(source: &Source, schema: &mut Schema, effects: &mut [Effects]
         own.signs.has_loose_fragment = flow.findings.has_fragment && flow.findings.queries.is_empty();
         let followed = flow.callees.generic.clone();
         flow.callees.correct(own, source);
-        own.statements.extend(flow.findings.into_statements(&catalog));
+        flow.findings.add_to(own, &catalog);
         generic_helpers::add_doubts(&catalog, id, &followed, own);
     }
 }

@@ -23,4 +23,9 @@ fn what_it_cannot_prove_of_them_is_listed() {
          rowers (after rename_rower; the fix mode covers it)"
     );
     assert_eq!(listed(program("released/by_hand"), "write_in_read"), "genres");
+    assert_eq!(
+        listed(program("released/nullable_code"), "possibly_stale"),
+        "medal (after remove; the fix mode covers it), medal (after remove_code; the fix mode covers it), \
+         medal_code (after remove_code; the fix mode covers it)"
+    );
 }

@@ -78,6 +78,8 @@ pub(crate) struct Write {
     pub(crate) before: Bindings,
     pub(crate) after: Bindings,
     pub(crate) returned: Bindings,
+    /// Whether it may delete other rows than the one that it returns.
+    pub(crate) may_delete_more: bool,
     pub(crate) refused: Refused,
     /// The columns that its own active model sets, if they are known.
     pub(crate) assigned: Option<Names>,

@@ -1,12 +1,12 @@
 //! Turns the findings into the statements that the comparison knows.
 
 use super::{Findings, Part, Write};
-use crate::model::effects::{ALL, Change, Doubt, Kind, Names, Statement, Use, all_columns};
+use crate::model::effects::{ALL, Change, Doubt, Effects, Kind, Names, Statement, Use, all_columns};
 use crate::orm::catalog::Catalog;
 use crate::orm::value::{TableId, Value, Verb};
 
 impl Findings {
-    pub(crate) fn into_statements(mut self, catalog: &Catalog<'_>) -> Vec<Statement> {
+    pub(crate) fn add_to(mut self, effects: &mut Effects, catalog: &Catalog<'_>) {
         // A consumed query lives on in its copy, which may select fewer columns.
         self.queries.retain(|query| !query.is_consumed && !query.parts.is_empty());
         self.add_loose_columns();
@@ -14,7 +14,7 @@ impl Findings {
             self.unknown_read("the columns of an SQL fragment");
         }
 
-        let mut statements = Vec::new();
+        let statements = &mut effects.statements;
         for query in &self.queries {
             let uses = query.parts.iter().map(|part| self.use_of(part, catalog)).collect();
             statements.push(Statement { line: query.line, uses, ..Statement::default() });
@@ -37,15 +37,18 @@ impl Findings {
             let Write { line, before, mut after, returned, refused, helpers, .. } = write;
             // A model has its key too, but an update does not write it.
             after.retain(|column, _| !matches!(&kind, Kind::Update(set) if !set.contains(column)));
-            let name = &catalog.tables[table].name;
-            let changes = vec![Change { before, after, returned, refused, ..Change::new(name, kind) }];
+            let change = Change { before, after, refused, ..Change::new(&catalog.tables[table].name, kind) };
+            if write.may_delete_more {
+                let changes = vec![change.clone()];
+                effects.possible.push(Statement { line, changes, ..Statement::default() });
+            }
+            let changes = vec![Change { returned, ..change }];
             statements.push(Statement { line, changes, helpers, ..Statement::default() });
         }
         self.doubts.dedup();
         for (line, doubt) in self.doubts {
             statements.push(Statement { line, doubts: vec![doubt], ..Statement::default() });
         }
-        statements
     }
 
     /// A helper may build only a condition or a selection. Its callers read those columns.

@@ -69,21 +69,29 @@ impl<'a> Prover<'a> {
             return None;
         }
         let chain = self.chain(&call.receiver)?;
-        let terms = self.filters(&chain, findings.queries[id].main_table()?)?;
+        let table = findings.queries[id].main_table()?;
+        let terms = self.filters(&chain, table)?;
+        let is_surely_one_row = self.surely_finds_one_row(table, &terms);
         let query = &mut findings.queries[id];
         self.bind_parts(query, &terms);
-        query.parts[0].used.is_required = returns_rows(run.name)
-            && !query.has_right_join
-            && chain.links.iter().all(keeps_rows)
-            && self.finds_one_row(query.parts[0].table, &terms);
+        let may_add_row = query.has_right_join || !chain.links.iter().all(keeps_rows);
+        query.parts[0].used.is_required = returns_rows(run.name) && is_surely_one_row && !may_add_row;
         let outcome = self.outcome_of(call).filter(|_| returns_rows(run.name))?;
+        let has_one_row = self.has_one_row(&findings.queries[id], &terms);
         // An `Option` of the first row can be collected too, but it is not the complete list.
-        if outcome.is_list && takes_first(run.name) && !self.has_one_row(&findings.queries[id], &terms) {
+        if outcome.is_list && takes_first(run.name) && !has_one_row {
             return None;
         }
         // `HasQuery` may have any clause in its base query.
-        let has_base = self.function_link(chain.start).is_some_and(|start| start.name == "query");
-        if has_base { None } else { self.add_rows(outcome, id, &chain.links, &terms, findings) }
+        if self.function_link(chain.start).is_some_and(|start| start.name == "query") {
+            return None;
+        }
+        self.add_rows(outcome, id, &chain.links, &terms, findings)?;
+        // Taking the result for a page would fail the right programs that have the tag of its row.
+        if takes_first(run.name) && has_one_row && !is_surely_one_row {
+            findings.unknown_read("whether a nullable column is compared with `None`");
+        }
+        Some(())
     }
 
     /// What the rows of a query of this table must equal. `None` if it is not understood.

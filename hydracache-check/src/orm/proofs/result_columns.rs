@@ -15,7 +15,7 @@ use crate::orm::catalog::settings;
 use crate::orm::findings::{Findings, Query};
 use crate::orm::value::{QueryId, TableId, Value};
 use crate::orm::{diesel, sea};
-use crate::source::{is_written_out, name_of};
+use crate::source::{is_written_out, last_word, name_of, wrapped_in};
 
 impl<'a> Prover<'a> {
     /// If the function returns the rows of this call.
@@ -130,6 +130,14 @@ impl<'a> Prover<'a> {
         self.schema.finds_one_row(&known.name, &columns.into_keys().collect())
     }
 
+    /// The same without the benefit of the doubt: a value such as `parse(code)` may be a `None` too.
+    pub(super) fn surely_finds_one_row(&self, table: TableId, terms: &Terms<'a>) -> bool {
+        let nullable = &self.catalog.tables[table].nullable_columns;
+        let mut sure = terms.clone();
+        sure.retain(|(column, given)| !nullable.contains(&column.name) || is_never_none(given));
+        self.finds_one_row(table, &sure)
+    }
+
     /// Where the result has the columns of the statement's main table.
     pub(super) fn returned(&self, outcome: &Outcome, links: &[Link<'a>], table: TableId) -> Option<Bindings> {
         let outputs = if self.is_diesel(table) {
@@ -233,5 +241,20 @@ impl<'a> Prover<'a> {
             Type::Id(_) => Some(vec![outcome.row.as_ref()]),
             _ => None,
         }
+    }
+}
+
+fn is_never_none(given: &Given<'_>) -> bool {
+    match given {
+        // An `Option` of anything but an id has no type of its own here.
+        Given::Argument(own) => matches!(own.of_type, Type::Id(_) | Type::Struct(_, Some(_))),
+        Given::Code(Expr::Lit(_) | Expr::Binary(_) | Expr::Cast(_)) => true,
+        Given::Code(Expr::Reference(inner)) => is_never_none(&Given::Code(&inner.expr)),
+        Given::Code(Expr::Macro(call)) => last_word(&call.mac.path) == "format",
+        Given::Code(Expr::MethodCall(call)) => {
+            matches!(&*name_of(&call.method), "to_lowercase" | "to_string" | "to_uppercase" | "trim")
+        }
+        Given::Code(other) => wrapped_in(other, "Some").is_some(),
+        Given::Loaded(_) | Given::Unknown => false,
     }
 }

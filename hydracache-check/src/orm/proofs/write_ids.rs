@@ -44,9 +44,12 @@ impl<'a> Prover<'a> {
             _ => return None,
         };
         let returned = self.returned_row(call, &statement, table).unwrap_or_default();
+        let is_sure = statement.has_one_row || self.surely_finds_one_row(table, &statement.filter);
         for &id in &statement.writes {
-            self.bind_write(&statement, table, &mut findings.writes[id]);
-            findings.writes[id].returned.clone_from(&returned);
+            let write = &mut findings.writes[id];
+            self.bind_write(&statement, table, write);
+            write.returned.clone_from(&returned);
+            write.may_delete_more = write.verb == Verb::Delete && !returned.is_empty() && !is_sure;
         }
         Some(())
     }

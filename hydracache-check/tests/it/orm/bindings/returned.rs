@@ -1,6 +1,6 @@
 //! Where a function's result has the rows of a query, or the row of a write.
 
-use super::{diesel, facts, sea_orm};
+use super::{SCHEMA, diesel, facts, sea_orm};
 use crate::project::{Project, assert_cases};
 
 /// `function` is a return type and a body.
@@ -291,4 +291,30 @@ fn an_option_may_find_several_rows_of_a_unique_column_that_is_nullable() {
     assert_cases(&fields.map(|field| (field, "returns page of posts:result.id by code")), |field| {
         facts(&format!("{} {read}", sea_orm::TYPES.replace("pub code: i64", field)), &["returns"])
     });
+}
+
+#[test]
+fn a_value_that_may_be_none_leaves_a_doubt_about_the_row_of_a_nullable_column() {
+    let cases = [
+        ("parse(text)", "unknown read"),
+        ("None::<i64>", "unknown read"),
+        ("day", "unknown read"),
+        ("a", ""),
+        ("7", ""),
+        ("a + 1", ""),
+        ("Some(parse(text))", ""),
+        ("&text.to_lowercase()", ""),
+        (r#"format!("{a}")"#, ""),
+    ];
+    let doubt = |field: &str, value: &str| {
+        let code = format!(
+            "{} async fn f(a: i64, text: &str, day: Option<Date>) -> Result<Option<post::Model>> {{
+                Post::find().filter(Column::Code.eq({value})).one(db).await }}",
+            sea_orm::TYPES.replace("pub code: i64", field)
+        );
+        let facts = Project::of(&[("1.sql", SCHEMA), ("lib.rs", &code)]).facts();
+        facts.matches("unknown read").collect::<String>()
+    };
+    assert_cases(&cases, |value| doubt("pub code: Option<i64>", value));
+    assert_cases(&cases.map(|(value, _)| (value, "")), |value| doubt("pub code: i64", value));
 }

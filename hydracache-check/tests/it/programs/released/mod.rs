@@ -6,6 +6,7 @@
 
 mod by_hand;
 mod generic_impl;
+mod nullable_code;
 mod readable_keys;
 mod v0_1_26;
 mod v0_1_28;
