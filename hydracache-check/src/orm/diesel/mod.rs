@@ -32,19 +32,10 @@ impl Orm for Diesel {
             let modules = catalog.source.globs(flow.scope.module);
             found.extend(modules.into_iter().filter_map(|module| item_in(catalog, &module, name)));
         }
-        let mut columns = Vec::new();
-        let mut tables = Vec::new();
-        for item in found {
-            match item {
-                Item::Column(column) if !columns.contains(&column) => columns.push(column),
-                Item::Column(_) => {}
-                Item::Table(table) => tables.push(table),
-            }
-        }
+        let mut tables: Vec<_> = found.iter().filter_map(Value::entity).collect();
         tables.dedup_by_key(|table| &catalog.tables[*table].name);
         match tables[..] {
-            [] if columns.is_empty() => None,
-            [] => Some(Value::Columns(columns)),
+            [] => found.into_iter().reduce(|columns, other| flow.either(columns, other)),
             [table] => Some(read_all(flow, table)),
             _ => Some(Value::Unknown),
         }
@@ -80,28 +71,24 @@ pub(super) fn alias(flow: &mut Flow<'_>, call: &syn::Macro) -> Option<Value> {
     if values.len() > 1 { Some(Value::Tuple(values)) } else { values.pop() }
 }
 
-enum Item {
-    Table(TableId),
-    Column(Column),
-}
-
-fn item_at(catalog: &Catalog<'_>, path: &[String]) -> Option<Item> {
+/// A column, or a table as an `Entity`.
+fn item_at(catalog: &Catalog<'_>, path: &[String]) -> Option<Value> {
     if let Some(table) = catalog.aliases.get(path) {
-        return Some(Item::Table(*table));
+        return Some(Value::Entity(*table));
     }
     let (name, module) = path.split_last()?;
     item_in(catalog, module, name)
 }
 
-fn item_in(catalog: &Catalog<'_>, module: &[String], name: &str) -> Option<Item> {
+fn item_in(catalog: &Catalog<'_>, module: &[String], name: &str) -> Option<Value> {
     let id = catalog.diesel_table_at(module)?;
     let table = &catalog.tables[id];
     let column = match name {
-        _ if name == "table" || table.path.last()? == name => return Some(Item::Table(id)),
+        _ if name == "table" || table.path.last()? == name => return Some(Value::Entity(id)),
         "all_columns" | "star" => ALL,
         _ => table.columns.get(name)?,
     };
-    Some(Item::Column(Column { table: id, name: column.to_owned() }))
+    Some(Value::Columns(vec![Column { table: id, name: column.to_owned() }]))
 }
 
 fn read_all(flow: &mut Flow<'_>, table: TableId) -> Value {

@@ -2,7 +2,7 @@
 
 use super::{derives, read_all, row_table};
 use crate::model::effects::ALL;
-use crate::orm::findings::{Clause, Join, Outputs, Part};
+use crate::orm::findings::{Clause, Join, JoinKeys, Outputs, Part};
 use crate::orm::flow::{Call, Flow, Method};
 use crate::orm::value::{Column, Equality, Operand, QueryId, Relation, TableId, Value};
 
@@ -161,7 +161,7 @@ fn join(flow: &mut Flow<'_>, id: QueryId, other: &Value, join: Join) {
         }
     };
     match relation {
-        Some(relation) => query.join(&relation, joined, join, flow.catalog, flow.schema),
+        Some(step) => query.join(&step, JoinKeys::of(&step, flow.catalog, flow.schema), joined, join),
         None => query.parts.push(joined),
     }
     query.parts.extend(parts);

@@ -107,15 +107,7 @@ impl Query {
     }
 
     /// Adds `joined`, which is the end of `relation`.
-    pub(crate) fn join(
-        &mut self,
-        relation: &Relation,
-        mut joined: Part,
-        join: Join,
-        catalog: &Catalog<'_>,
-        schema: &Schema,
-    ) {
-        let keys = JoinKeys::of(relation, catalog, schema);
+    pub(crate) fn join(&mut self, relation: &Relation, keys: JoinKeys, mut joined: Part, join: Join) {
         self.add_equal_columns(relation, &keys, join);
         joined.is_left_joined = join == Join::Left;
         self.has_right_join |= join == Join::Other;
@@ -124,9 +116,8 @@ impl Query {
             joined.used.by_key = true;
             joined.used.joined_to.clone_from(&keys.from_columns);
         }
-        if let Some(start) =
-            self.only_part(relation.from).filter(|_| keys.starts_at_parent && join == Join::Inner)
-        {
+        let adds_child = keys.starts_at_parent && join == Join::Inner;
+        if adds_child && let Some(start) = self.only_part(relation.from) {
             start.used.by_key = true;
             start.used.joined_to.clone_from(&keys.to_columns);
         }

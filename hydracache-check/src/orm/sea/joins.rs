@@ -129,12 +129,13 @@ fn follow(
         return Some(table);
     };
     for step in &route {
+        let keys = JoinKeys::of(step, flow.catalog, flow.schema);
         let mut has_known_columns = true;
-        for condition in &JoinKeys::of(step, flow.catalog, flow.schema).conditions {
+        for condition in &keys.conditions {
             has_known_columns &= flow.join_condition(condition);
         }
         let query = &mut flow.findings.queries[id];
-        query.join(step, Part::unselected(step.to), join, flow.catalog, flow.schema);
+        query.join(step, keys, Part::unselected(step.to), join);
         if !has_known_columns {
             for part in query.parts.iter_mut().filter(|part| [step.from, step.to].contains(&part.table)) {
                 part.used.columns.insert(ALL.to_owned());
