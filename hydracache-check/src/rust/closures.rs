@@ -43,17 +43,13 @@ impl Fate {
 pub(super) struct Parameters(RefCell<HashMap<FunctionId, Vec<Option<Fate>>>>);
 
 /// One body's spawns, and its closures and `async` blocks that may not finish, by the position of a token.
-pub(super) struct Closures<'a> {
-    parameters: &'a Parameters,
+#[derive(Default)]
+pub(super) struct Closures {
     /// Most bodies have no closure, and need no walk.
     fates: OnceCell<HashMap<LineColumn, Fate>>,
 }
 
-impl<'a> Closures<'a> {
-    pub(super) fn new(parameters: &'a Parameters) -> Self {
-        Self { parameters, fates: OnceCell::new() }
-    }
-
+impl Closures {
     /// `Finishes`, `Unknown`, `LeftToCaller` or `Outlives`.
     pub(super) fn fate_of(&self, expr: &Expr, scope: &Scope) -> Fate {
         start_of(expr).and_then(|start| self.fate_at(start, scope)).unwrap_or(Fate::Finishes)
@@ -65,7 +61,7 @@ impl<'a> Closures<'a> {
     }
 
     fn fate_at(&self, start: LineColumn, scope: &Scope) -> Option<Fate> {
-        self.fates.get_or_init(|| Walk::through(scope, self.parameters).fates).get(&start).copied()
+        self.fates.get_or_init(|| Walk::through(scope).fates).get(&start).copied()
     }
 }
 
@@ -97,7 +93,7 @@ impl Parameters {
         // A function that is `async` or has a result may wait for its task through a channel.
         let cannot_wait = !function.is_async()
             && function.signature.as_ref().is_some_and(|own| matches!(own.output, ReturnType::Default));
-        let uses = Walk::through(&scope, self).uses;
+        let uses = Walk::through(&scope).uses;
         let fate_of = |name: &String| match uses.get(name) {
             Some(Fate::Finishes) => Fate::Finishes,
             Some(Fate::Outlives) if cannot_wait => Fate::Outlives,
@@ -153,7 +149,6 @@ fn may_use_signal(future: &Expr, scope: &Scope) -> bool {
 
 struct Walk<'a> {
     scope: &'a Scope<'a>,
-    parameters: &'a Parameters,
     /// The fate of each variable in the code that follows.
     uses: HashMap<String, Fate>,
     /// The worst fate of the closures and blocks around the current expression.
@@ -164,10 +159,9 @@ struct Walk<'a> {
 }
 
 impl<'a> Walk<'a> {
-    fn through(scope: &'a Scope<'a>, parameters: &'a Parameters) -> Self {
+    fn through(scope: &'a Scope<'a>) -> Self {
         let mut walk = Self {
             scope,
-            parameters,
             uses: HashMap::default(),
             around: Fate::Finishes,
             later_wait: Wait::Nothing,
@@ -315,7 +309,8 @@ impl<'a> Walk<'a> {
     }
 
     fn in_callees(&self, callees: &[FunctionId], position: usize) -> Option<Fate> {
-        callees.iter().filter_map(|&callee| self.parameters.fate(self.scope, callee, position)).max()
+        let parameters = &self.scope.index.known.parameters;
+        callees.iter().filter_map(|&callee| parameters.fate(self.scope, callee, position)).max()
     }
 
     /// `own` is what the program's function does with the argument, and `of_call` the fate of its result.

@@ -2,31 +2,10 @@
 
 use syn::{Expr, Item};
 
-use super::fields::Fields;
 use super::scope::{Scope, Types, Variable, has_type};
 use crate::model::completion::Connection;
 use crate::source::ungrouped;
 use crate::vocabulary::drivers;
-
-/// What each of the program's types contains.
-#[derive(Default)]
-pub(super) struct Connections(Fields<Connection>);
-
-impl Connections {
-    pub(super) fn of_parameter(&self, scope: &Scope, parameter: &Variable) -> Connection {
-        let mut types = parameter.types.clone();
-        if parameter.name == "self" {
-            // As in `impl<C: ConnectionTrait> Users<C>`.
-            let generics = scope.function.outer_generics.type_params();
-            types.extend(generics.flat_map(|generic| scope.resolve(&[generic.ident.to_string()])));
-        }
-        self.in_types(scope, &types)
-    }
-
-    pub(super) fn in_types(&self, scope: &Scope, types: &Types) -> Connection {
-        self.0.search(scope, types, in_foreign_types)
-    }
-}
 
 fn in_foreign_types(scope: &Scope, types: &Types) -> Connection {
     // Most types are ruled out by their names, without a lookup.
@@ -52,6 +31,21 @@ pub(super) fn foreign_names<'t>(scope: &Scope, types: &'t Types) -> impl Iterato
 }
 
 impl Scope<'_> {
+    pub(super) fn connection_of(&self, parameter: &Variable) -> Connection {
+        let mut types = parameter.types.clone();
+        if parameter.name == "self" {
+            // As in `impl<C: ConnectionTrait> Users<C>`.
+            let generics = self.function.outer_generics.type_params();
+            types.extend(generics.flat_map(|generic| self.resolve(&[generic.ident.to_string()])));
+        }
+        self.connection_in(&types)
+    }
+
+    /// What the types contain, at any depth.
+    pub(super) fn connection_in(&self, types: &Types) -> Connection {
+        self.index.known.connections.search(self, types, in_foreign_types)
+    }
+
     /// Whether the expression is a parameter or its field. A method may give anything, such as a transaction.
     pub(super) fn is_from_parameter(&self, expr: &Expr) -> bool {
         match ungrouped(expr) {

@@ -1,46 +1,28 @@
 //! Collects what tells whether a function's writes are committed when it returns.
 
-use super::closures::{Parameters, is_code};
-use super::connections::{Connections, foreign_names};
-use super::fields::Fields;
-use super::layers::Layers;
+use super::closures::is_code;
+use super::connections::foreign_names;
 use super::scope::{Scope, Types, has_type};
 use super::tasks::{is_closure_type, is_future_type, may_run_statements};
 use super::transactions;
-use crate::model::completion::{Completion, Execution};
-use crate::source::{ItemPath, Source};
-
-/// What has been found out about types and callees, for all bodies.
-#[derive(Default)]
-pub(super) struct Known {
-    connections: Connections,
-    layers: Layers,
-    local_errors: Fields<bool>,
-    prepared_statements: Fields<bool>,
-    pub(super) parameters: Parameters,
-}
-
-impl Known {
-    pub(super) fn of(source: &Source) -> Self {
-        Self { layers: Layers::of(source), ..Self::default() }
-    }
-}
+use crate::model::completion::{Completion, Execution, Transaction};
+use crate::source::ItemPath;
 
 /// `scope` must have only the parameters. The walk through the body adds the tasks and loops.
-pub(super) fn read(scope: &Scope, known: &Known) -> Completion {
+pub(super) fn read(scope: &Scope) -> Completion {
     let returned = scope.returned_types();
-    let transaction = transactions::read(scope, &returned, &known.connections, &known.layers);
+    let transaction = transactions::read(scope, &returned);
     Completion {
-        execution: execution(scope, &returned, transaction.prepares_statement, known),
+        execution: execution(scope, &returned, &transaction),
         transaction,
         has_local_error: scope.function.is_async()
-            && known.local_errors.search(scope, &returned, is_local_error),
+            && scope.index.known.local_errors.search(scope, &returned, is_local_error),
         takes_code: scope.variables.iter().any(|parameter| has_type(&parameter.types, is_code)),
         ..Completion::default()
     }
 }
 
-fn execution(scope: &Scope, returned: &Types, prepares: bool, known: &Known) -> Execution {
+fn execution(scope: &Scope, returned: &Types, transaction: &Transaction) -> Execution {
     let function = scope.function;
     let takes_builder =
         scope.variables.iter().any(|parameter| has_type(&parameter.types, |name| name == "QueryBuilder"));
@@ -48,7 +30,7 @@ fn execution(scope: &Scope, returned: &Types, prepares: bool, known: &Known) -> 
         Execution::ByCaller
     } else if has_type(returned, is_closure_type) {
         Execution::ReturnsClosure
-    } else if prepares && may_keep_statement(scope, returned, known) {
+    } else if transaction.prepares_statement && may_keep_statement(scope, returned) {
         Execution::Stores
     } else if !function.is_async() && has_type(returned, is_query_type) {
         Execution::ByCaller
@@ -62,14 +44,14 @@ fn execution(scope: &Scope, returned: &Types, prepares: bool, known: &Known) -> 
 }
 
 /// As a constructor does that prepares the statements of a repository.
-fn may_keep_statement(scope: &Scope, returned: &Types, known: &Known) -> bool {
+fn may_keep_statement(scope: &Scope, returned: &Types) -> bool {
     let is_statement = |scope: &Scope, types: &Types| {
         let fits = |name: &str| name.ends_with("Statement");
         has_type(types, fits) && foreign_names(scope, types).any(fits)
     };
     let receiver = scope.variables.first().filter(|first| first.name == "self");
     let mut holders = [returned].into_iter().chain(receiver.map(|receiver| &receiver.types));
-    holders.any(|types| known.prepared_statements.search(scope, types, is_statement))
+    holders.any(|types| scope.index.known.prepared_statements.search(scope, types, is_statement))
 }
 
 /// An attribute holds the error across an `await`, so the function's future would no longer be `Send`.

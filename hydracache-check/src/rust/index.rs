@@ -8,6 +8,10 @@ use std::hash::Hash;
 use foldhash::{HashMap, HashSet};
 use syn::Item;
 
+use super::closures::Parameters;
+use super::fields::Fields;
+use super::layers::{TaskLocal, task_locals};
+use crate::model::completion::Connection;
 use crate::source::{
     Function, FunctionId, FunctionKind, ItemPath, ModuleId, Source, last_word, name_of, words,
 };
@@ -22,6 +26,7 @@ pub(super) struct Index<'a> {
     pub(super) types: HashMap<ItemPath, (ModuleId, &'a Item)>,
     /// The constants whose text counts for the functions that use them.
     pub(super) inlined: RefCell<BTreeSet<FunctionId>>,
+    pub(super) known: Known,
     /// By the whole path of the module, type or trait. Many modules may have a `Repository`, and a lookup
     /// that visited them all would make the time grow with the square of the source.
     exact_members: Members<'a, ItemPath>,
@@ -45,6 +50,17 @@ pub(super) struct Index<'a> {
     names: HashSet<&'a str>,
 }
 
+/// What has been found out about types and callees, for all bodies.
+#[derive(Default)]
+pub(super) struct Known {
+    pub(super) connections: Fields<Connection>,
+    pub(super) pools: Fields<bool>,
+    pub(super) local_errors: Fields<bool>,
+    pub(super) prepared_statements: Fields<bool>,
+    pub(super) task_locals: Vec<TaskLocal>,
+    pub(super) parameters: Parameters,
+}
+
 impl<'a> Index<'a> {
     pub(super) fn of(source: &'a Source) -> Self {
         let mut index = Self {
@@ -52,6 +68,7 @@ impl<'a> Index<'a> {
             has_orm: ["diesel", "diesel_async", "sea_orm"].iter().any(|name| source.imports_from(name)),
             types: HashMap::default(),
             inlined: RefCell::default(),
+            known: Known { task_locals: task_locals(source), ..Known::default() },
             unplaced_members: HashMap::default(),
             members: HashMap::default(),
             implementations: HashMap::default(),

@@ -52,8 +52,7 @@ use crate::source::{Function, FunctionKind, Source, last_word, strings_in};
 
 pub(crate) fn read(source: &Source, schema: &Schema) -> Vec<Effects> {
     let index = Index::of(source);
-    let known = execution::Known::of(source);
-    let mut all = body::read_all(&index, schema, &known);
+    let mut all = body::read_all(&index, schema);
     // Their users have these statements. As its own write, a constant would need its own invalidation.
     for constant in index.inlined.take() {
         all[constant] = Effects::default();

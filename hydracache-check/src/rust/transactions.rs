@@ -6,9 +6,9 @@ use syn::visit::{self, Visit};
 use syn::{Expr, ExprClosure, Token};
 
 use super::borrows::{variable_of, variables_in};
-use super::connections::{Connections, is_of_db_cache};
+use super::connections::is_of_db_cache;
 use super::index::Index;
-use super::layers::{Layers, Sharing};
+use super::layers::Sharing;
 use super::scope::{Scope, Types};
 use super::unknown_connections::{Handles, Holds, positions_of, runs_query};
 use crate::model::completion::{Connection, DbCacheTransaction, Transaction};
@@ -22,15 +22,10 @@ use crate::vocabulary::drivers::{begins_transaction, opens_transaction, takes_pl
 type Arguments = Punctuated<Expr, Token![,]>;
 
 /// `scope` must have only the parameters.
-pub(super) fn read(
-    scope: &Scope,
-    returned: &Types,
-    connections: &Connections,
-    layers: &Layers,
-) -> Transaction {
-    let mut walk = Walk::new(scope.index, Sharing::of(scope, layers, connections));
+pub(super) fn read(scope: &Scope, returned: &Types) -> Transaction {
+    let mut walk = Walk::new(scope);
     for parameter in &scope.variables {
-        let connection = connections.of_parameter(scope, parameter);
+        let connection = scope.connection_of(parameter);
         walk.found.takes = walk.found.takes.max(connection);
         if connection == Connection::None {
             walk.handles.add_parameter(&parameter.name, scope);
@@ -51,7 +46,7 @@ pub(super) fn read(
 
     let mut found = Transaction { shared: walk.sharing.finish(), ..walk.found };
     let may_have_one = found.begins || !found.commits;
-    found.is_returned = may_have_one && connections.in_types(scope, returned) == Connection::Transaction;
+    found.is_returned = may_have_one && scope.connection_in(returned) == Connection::Transaction;
     found
 }
 
@@ -82,14 +77,14 @@ struct Call {
 }
 
 impl<'a> Walk<'a> {
-    fn new(index: &'a Index<'a>, sharing: Sharing<'a>) -> Self {
+    fn new(scope: &'a Scope<'a>) -> Self {
         Self {
-            index,
+            index: scope.index,
             begun: Vec::new(),
             found: Transaction::default(),
             taken: Names::new(),
             handles: Handles::default(),
-            sharing,
+            sharing: Sharing::of(scope),
             calls: Vec::new(),
             wrappers: Vec::new(),
             begun_in_sql: None,

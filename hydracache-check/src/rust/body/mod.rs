@@ -11,7 +11,7 @@ use syn::{BinOp, Expr, Pat, Stmt};
 use super::arguments::{Runs, hides_result, outcome_of, returns_early};
 use super::callees::Usage;
 use super::closures::Closures;
-use super::execution::{self, Known};
+use super::execution;
 use super::index::Index;
 use super::scope::{List, Scope, Types};
 use super::strings::{Strings, is_builder};
@@ -44,9 +44,9 @@ const MESSAGES: [&str; 17] = [
 
 /// Each step runs for all functions before the next one begins. Without optimisation, the code of all three
 /// does not fit into the processor's caches.
-pub(super) fn read_all(index: &Index, schema: &Schema, known: &Known) -> Vec<Effects> {
+pub(super) fn read_all(index: &Index, schema: &Schema) -> Vec<Effects> {
     let all = 0..index.source.functions.len();
-    let mut bodies: Vec<_> = all.map(|id| Body::of(index, id, known)).collect();
+    let mut bodies: Vec<_> = all.map(|id| Body::of(index, id)).collect();
     for body in bodies.iter_mut().flatten() {
         body.visit_block(&body.scope.function.body);
     }
@@ -56,7 +56,7 @@ pub(super) fn read_all(index: &Index, schema: &Schema, known: &Known) -> Vec<Eff
 struct Body<'a> {
     scope: Scope<'a>,
     effects: Effects,
-    closures: Closures<'a>,
+    closures: Closures,
     strings: Strings,
     runs: Runs<'a>,
     tracking: Tracking,
@@ -70,7 +70,7 @@ struct Body<'a> {
 
 impl<'a> Body<'a> {
     /// `None` for a migration.
-    fn of(index: &'a Index<'a>, id: FunctionId, known: &'a Known) -> Option<Self> {
+    fn of(index: &'a Index<'a>, id: FunctionId) -> Option<Self> {
         let function = index.function(id);
         if function.is_migration() {
             return None;
@@ -84,14 +84,14 @@ impl<'a> Body<'a> {
             outcome,
             hides_result: hides_result(&scope),
             returns_early: index.has_orm && returns_early(&function.body.stmts),
-            completion: execution::read(&scope, known),
+            completion: execution::read(&scope),
             shares_entries_of: shared.and_then(|path| scope.functions_at(&words(&path), None).pop()),
             ..Effects::default()
         };
         Some(Self {
             scope,
             effects,
-            closures: Closures::new(&known.parameters),
+            closures: Closures::default(),
             strings: Strings::default(),
             runs: Runs::of(id, returned_call),
             tracking: Tracking::Direct,

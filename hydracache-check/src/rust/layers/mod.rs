@@ -7,35 +7,19 @@ mod request_data;
 use syn::spanned::Spanned;
 use syn::{Expr, ExprMethodCall, FnArg, GenericArgument, Type};
 
-use self::request_data::{TaskLocal, ends_with_lookup, is_lookup, task_locals};
+pub(super) use self::request_data::{TaskLocal, task_locals};
+use self::request_data::{ends_with_lookup, is_lookup};
 use super::arguments::{sqlx_name, start_of};
-use super::connections::Connections;
-use super::fields::Fields;
 use super::scope::{Scope, Types, Variable, has_type};
 use super::strings::function_called_by;
 use crate::model::completion::{Connection, QueryOn, Shared};
 use crate::model::effects::Names;
-use crate::source::{ModuleId, Searchable, Source, last_word, line_of, name_of, ungrouped};
+use crate::source::{ModuleId, Searchable, last_word, line_of, name_of, ungrouped};
 use crate::vocabulary::drivers;
-
-/// What is known about all functions.
-#[derive(Default)]
-pub(super) struct Layers {
-    pools: Fields<bool>,
-    task_locals: Vec<TaskLocal>,
-}
-
-impl Layers {
-    pub(super) fn of(source: &Source) -> Self {
-        Self { pools: Fields::default(), task_locals: task_locals(source) }
-    }
-}
 
 /// Follows the parameters of one function to the queries that run on them.
 pub(super) struct Sharing<'a> {
     scope: &'a Scope<'a>,
-    layers: &'a Layers,
-    connections: &'a Connections,
     /// Each variable, with the position of the parameter that it refers to. A later one shadows an earlier
     /// one.
     pub(super) variables: Vec<(String, Option<usize>)>,
@@ -46,7 +30,7 @@ pub(super) struct Sharing<'a> {
 
 impl<'a> Sharing<'a> {
     /// `scope` must have only the parameters.
-    pub(super) fn of(scope: &'a Scope<'a>, layers: &'a Layers, connections: &'a Connections) -> Self {
+    pub(super) fn of(scope: &'a Scope<'a>) -> Self {
         let mut variables = Vec::new();
         for (position, input) in scope.function.inputs().enumerate() {
             let declared = match input {
@@ -55,7 +39,7 @@ impl<'a> Sharing<'a> {
             };
             variables.extend(declared.into_iter().map(|name| (name, Some(position))));
         }
-        Self { scope, layers, connections, variables, queries: Names::new(), found: Shared::default() }
+        Self { scope, variables, queries: Names::new(), found: Shared::default() }
     }
 
     pub(super) fn add_let(&mut self, pattern: &syn::Pat, value: &Expr) {
@@ -81,7 +65,7 @@ impl<'a> Sharing<'a> {
     }
 
     pub(super) fn add_path(&mut self, path: &syn::Path) {
-        for TaskLocal { name, module, declared } in &self.layers.task_locals {
+        for TaskLocal { name, module, declared } in &self.scope.index.known.task_locals {
             if path.segments.last().is_some_and(|last| last.ident == *name) {
                 self.add_lookup(*module, declared);
             }
@@ -157,8 +141,7 @@ impl<'a> Sharing<'a> {
 
     fn add_lookup(&mut self, module: ModuleId, wanted: &Type) {
         let types = self.scope.types_in(module, wanted);
-        self.found.finds_transaction |=
-            self.connections.in_types(self.scope, &types) == Connection::Transaction;
+        self.found.finds_transaction |= self.scope.connection_in(&types) == Connection::Transaction;
     }
 
     /// The parameter in `&work`, `&mut *work.0.lock().await` or `Posts::new(work)`.
@@ -227,16 +210,16 @@ impl<'a> Sharing<'a> {
     }
 
     fn shows_database(&self, types: &Types) -> bool {
-        self.connections.in_types(self.scope, types) != Connection::None || self.shows_pool(types)
+        self.scope.connection_in(types) != Connection::None || self.shows_pool(types)
     }
 
     /// Whether the types show a pool or a connection that is not a transaction.
     fn is_plain(&self, types: &Types) -> bool {
-        self.connections.in_types(self.scope, types) == Connection::Single || self.shows_pool(types)
+        self.scope.connection_in(types) == Connection::Single || self.shows_pool(types)
     }
 
     fn shows_pool(&self, types: &Types) -> bool {
-        self.layers.pools.search(self.scope, types, is_pool)
+        self.scope.index.known.pools.search(self.scope, types, is_pool)
     }
 
     fn has_pool(&self, position: usize) -> bool {

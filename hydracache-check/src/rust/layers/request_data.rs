@@ -6,13 +6,13 @@ use syn::{Expr, ExprMethodCall, Ident, Item, Token, Type};
 
 use crate::source::{ModuleId, Source, last_word};
 
-pub(super) struct TaskLocal {
+pub(in crate::rust) struct TaskLocal {
     pub(super) name: Ident,
     pub(super) module: ModuleId,
     pub(super) declared: Type,
 }
 
-pub(super) fn task_locals(source: &Source) -> Vec<TaskLocal> {
+pub(in crate::rust) fn task_locals(source: &Source) -> Vec<TaskLocal> {
     let mut all = Vec::new();
     for (module, item) in source.items() {
         if let Item::Macro(call) = item
