@@ -16,12 +16,11 @@ pub(super) enum Callees {
 }
 
 /// What happens to the result of a call. It tells `map.insert(..)` from `users.insert(..).await`.
-#[derive(Clone, Copy, Default)]
+#[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Usage {
     Awaited,
     /// With `?` or `;`, so it is not a future.
     Consumed,
-    #[default]
     Other,
 }
 
@@ -29,22 +28,20 @@ impl Scope<'_> {
     /// The functions or constants with this path. `arity` is `None` if the path is not called.
     pub(super) fn functions_at(&self, path: &[String], arity: Option<usize>) -> Vec<FunctionId> {
         let mut found = Vec::new();
-        for candidate in self.resolve_function(path) {
-            if let Some((name, parent)) = candidate.split_last() {
-                found.extend(self.members_of(parent, name, arity));
-            }
+        for (parent, name) in self.resolve_function(path) {
+            found.extend(self.members_of(&parent, &name, arity));
         }
         found.sort_unstable();
         found.dedup();
         found
     }
 
-    fn resolve_function(&self, path: &[String]) -> Vec<ItemPath> {
-        if path.last().is_some_and(|name| self.index.has_name(name)) {
-            self.resolve(path)
-        } else {
-            Vec::new()
+    /// The parent and the name of each function that the path may mean.
+    fn resolve_function(&self, path: &[String]) -> Vec<(ItemPath, String)> {
+        if !path.last().is_some_and(|name| self.index.has_name(name)) {
+            return Vec::new();
         }
+        self.resolve(path).into_iter().filter_map(|mut path| path.pop().map(|name| (path, name))).collect()
     }
 
     fn members_of(&self, parent: &[String], name: &str, arity: Option<usize>) -> Vec<FunctionId> {
@@ -113,34 +110,25 @@ impl Scope<'_> {
         if !by_type.is_empty() {
             return Callees::Known(by_type);
         }
-        self.methods_by_name(call, &types, |method| match usage {
-            Usage::Awaited => {
-                method.is_async()
-                    || has_type(&Scope::new(self.index, method).returned_types(), |name| name.contains("Fut"))
-            }
-            Usage::Consumed => !method.is_async(),
-            Usage::Other => true,
-        })
+        self.methods_by_name(call, &types, usage)
     }
 
     /// For a receiver whose type is unknown, or may get the method through `Deref` or a blanket
     /// implementation.
-    pub(super) fn methods_by_name(
-        &self,
-        call: &ExprMethodCall,
-        types: &Types,
-        fits: impl Fn(&Function) -> bool,
-    ) -> Callees {
-        let methods = self.index.methods(&name_of(&call.method), call.args.len() + 1);
-        if methods.is_empty() {
-            return Callees::Foreign;
-        }
-        let is_foreign = !types.is_empty() && !self.has_own_type(types);
-        let mut found = methods.to_vec();
+    pub(super) fn methods_by_name(&self, call: &ExprMethodCall, types: &Types, usage: Usage) -> Callees {
+        let mut found = self.index.methods(&name_of(&call.method), call.args.len() + 1).to_vec();
         found.retain(|&id| {
             let method = self.index.function(id);
-            (!is_foreign || may_extend_any_type(method) || extends_connection_of(method, types))
-                && fits(method)
+            let is_foreign = !types.is_empty() && !self.has_own_type(types);
+            let returns_future = || has_type(&self.returned_by(id), |name| name.contains("Fut"));
+            match usage {
+                _ if is_foreign && !may_extend_any_type(method) && !extends_connection_of(method, types) => {
+                    false
+                }
+                Usage::Awaited => method.is_async() || returns_future(),
+                Usage::Consumed => !method.is_async(),
+                Usage::Other => true,
+            }
         });
         // Any implementation of one trait may run. Of unrelated methods only one does, and a guess would
         // blame a caller for another type's write.
@@ -164,13 +152,10 @@ impl Scope<'_> {
         let is_named = |name: &str| {
             name.starts_with(char::is_uppercase) && !matches!(name, "Arc" | "Box" | "Option" | "Vec")
         };
+        let is_known =
+            || self.is_from_parameter(&call.receiver) || has_type(&self.types_of(&call.receiver), is_named);
         methods.retain(|&id| match usage {
-            _ if is_of_driver
-                || self.is_from_parameter(&call.receiver)
-                || has_type(&self.types_of(&call.receiver), is_named) =>
-            {
-                false
-            }
+            _ if is_of_driver || is_known() => false,
             Usage::Awaited => self.index.function(id).is_async(),
             Usage::Consumed => !self.index.function(id).is_async(),
             Usage::Other => false,
@@ -181,12 +166,10 @@ impl Scope<'_> {
     /// The cached functions whose handle has this path, such as `get_user` or `Orders::find_cache`.
     pub(super) fn handles_at(&self, path: &[String]) -> Vec<FunctionId> {
         let mut found = Vec::new();
-        for candidate in self.resolve_function(path) {
-            let Some((name, parent)) = candidate.split_last() else { continue };
-            let is_there = |id: &&FunctionId| {
-                self.members_of(parent, &self.index.function(**id).name, None).contains(id)
-            };
-            found.extend(self.index.handles(name).iter().filter(is_there));
+        for (parent, name) in self.resolve_function(path) {
+            let is_there =
+                |id: &FunctionId| self.members_of(&parent, &self.index.function(*id).name, None).contains(id);
+            found.extend(self.index.handles(&name).iter().copied().filter(is_there));
         }
         found
     }

@@ -2,7 +2,7 @@
 
 use syn::Expr;
 
-use super::callees::Callees;
+use super::callees::{Callees, Usage};
 use super::scope::{Scope, Types};
 use crate::source::{FunctionId, last_word, name_of, ungrouped, words};
 
@@ -59,7 +59,7 @@ impl Scope<'_> {
         if let Some(&method) = self.methods_of(&types, &name_of(&call.method), call.args.len() + 1).first() {
             return self.returned_by(method);
         }
-        if let Callees::Ambiguous(_) | Callees::Known(_) = self.methods_by_name(call, &types, |_| true) {
+        if !matches!(self.methods_by_name(call, &types, Usage::Other), Callees::Foreign) {
             return Types::new();
         }
         // Another crate's method keeps the type, as `clone` and `lock` do, or names it, as `data::<Store>`
@@ -72,7 +72,7 @@ impl Scope<'_> {
         types
     }
 
-    fn returned_by(&self, function: FunctionId) -> Types {
+    pub(super) fn returned_by(&self, function: FunctionId) -> Types {
         Scope::new(self.index, self.index.function(function)).returned_types()
     }
 }

@@ -1,9 +1,8 @@
 //! Looks up the program's functions and types.
 
-use std::borrow::Borrow;
 use std::cell::RefCell;
 use std::collections::BTreeSet;
-use std::hash::Hash;
+use std::slice;
 
 use foldhash::{HashMap, HashSet};
 use syn::Item;
@@ -16,8 +15,8 @@ use crate::source::{
     Function, FunctionId, FunctionKind, ItemPath, ModuleId, Source, last_word, name_of, words,
 };
 
-/// Functions by their parent, and then by their own name.
-type Members<'a, Parent> = HashMap<Parent, HashMap<&'a str, Vec<FunctionId>>>;
+/// Functions by their parent's path or its last word, and then by their own name.
+type Members<'a> = HashMap<ItemPath, HashMap<&'a str, Vec<FunctionId>>>;
 
 pub(super) struct Index<'a> {
     pub(super) source: &'a Source,
@@ -29,13 +28,13 @@ pub(super) struct Index<'a> {
     pub(super) known: Known,
     /// By the whole path of the module, type or trait. Many modules may have a `Repository`, and a lookup
     /// that visited them all would make the time grow with the square of the source.
-    exact_members: Members<'a, ItemPath>,
+    exact_members: Members<'a>,
     /// By the name of the type or trait, for the methods whose `impl` block names no declaration.
-    unplaced_members: Members<'a, &'a str>,
+    unplaced_members: Members<'a>,
     /// By the name of the module or type, for a path that names no declaration.
-    members: Members<'a, &'a str>,
+    members: Members<'a>,
     /// The same by the name of the trait.
-    implementations: Members<'a, &'a str>,
+    implementations: Members<'a>,
     methods: HashMap<(String, usize), Vec<FunctionId>>,
     macros: HashMap<&'a str, Vec<FunctionId>>,
     /// The traits that each type implements, and the supertraits of each trait. See [`Self::declarations`].
@@ -116,29 +115,29 @@ impl<'a> Index<'a> {
     fn add_member(&mut self, id: FunctionId, function: &'a Function) {
         let name = &*function.name;
         let parent = &function.path[..function.path.len() - 1];
-        let parent_name = &*parent[parent.len() - 1];
+        let parent_name = &parent[parent.len() - 1..];
         insert(&mut self.members, parent_name, name, id);
         match &function.self_type {
             Some(syn::Type::Path(own)) => self.place(id, &words(&own.path), parent_name),
             Some(_) => insert(&mut self.unplaced_members, parent_name, name, id),
-            None if function.owner.is_none() => insert(&mut self.exact_members, parent.to_vec(), name, id),
+            None if function.owner.is_none() => insert(&mut self.exact_members, parent, name, id),
             None => {}
         }
         if let Some(of_trait) = &function.of_trait {
-            insert(&mut self.implementations, &**of_trait, name, id);
-            self.place(id, &function.trait_path, of_trait);
+            insert(&mut self.implementations, slice::from_ref(of_trait), name, id);
+            self.place(id, &function.trait_path, slice::from_ref(of_trait));
         }
     }
 
     /// Makes the function a member of the type or trait that its block writes as `parent`.
-    fn place(&mut self, id: FunctionId, parent: &[String], parent_name: &'a str) {
+    fn place(&mut self, id: FunctionId, parent: &[String], parent_name: &[String]) {
         let function = self.function(id);
         let mut is_placed = false;
         for path in self.source.resolve(function.module, parent) {
             let Some((_, item)) = self.types.get(&path) else { continue };
             // An alias alone may stand for any type.
             is_placed |= !matches!(item, Item::Type(_));
-            insert(&mut self.exact_members, path, &function.name, id);
+            insert(&mut self.exact_members, &path, &function.name, id);
         }
         if !is_placed {
             insert(&mut self.unplaced_members, parent_name, &function.name, id);
@@ -198,13 +197,13 @@ impl<'a> Index<'a> {
 
     /// The functions with this name that may belong to `parent`, although their path does not show it.
     pub(super) fn possible_members(&self, parent: &[String], name: &str) -> Vec<FunctionId> {
-        let Some(parent_name) = parent.last().map(String::as_str) else { return Vec::new() };
+        let Some(parent_name) = parent.last().map(slice::from_ref) else { return Vec::new() };
         if self.types.contains_key(parent) {
             return get(&self.unplaced_members, parent_name, name).to_vec();
         }
         let mut found = get(&self.members, parent_name, name).to_vec();
         // `From::from` does not mean each implementation of that foreign trait.
-        if self.types_by_name.contains_key(parent_name) {
+        if self.types_by_name.contains_key(&parent_name[0]) {
             found.extend(get(&self.implementations, parent_name, name));
         }
         found
@@ -213,7 +212,7 @@ impl<'a> Index<'a> {
     /// The functions with this name in the traits of a type, or in the supertraits of a trait.
     pub(super) fn inherited_members(&self, parent: &[String], name: &str) -> Vec<FunctionId> {
         let Some(parent_name) = parent.last() else { return Vec::new() };
-        let mut owners = vec![std::slice::from_ref(parent_name)];
+        let mut owners = vec![slice::from_ref(parent_name)];
         if self.types.contains_key(parent) {
             owners.push(parent);
         } else {
@@ -245,19 +244,10 @@ impl<'a> Index<'a> {
     }
 }
 
-fn insert<'a, Parent: Eq + Hash>(
-    members: &mut Members<'a, Parent>,
-    parent: Parent,
-    name: &'a str,
-    id: FunctionId,
-) {
-    members.entry(parent).or_default().entry(name).or_default().push(id);
+fn insert<'a>(members: &mut Members<'a>, parent: &[String], name: &'a str, id: FunctionId) {
+    members.entry(parent.to_vec()).or_default().entry(name).or_default().push(id);
 }
 
-fn get<'m, Parent, Key>(members: &'m Members<'_, Parent>, parent: &Key, name: &str) -> &'m [FunctionId]
-where
-    Parent: Borrow<Key> + Eq + Hash,
-    Key: Eq + Hash + ?Sized,
-{
+fn get<'m>(members: &'m Members, parent: &[String], name: &str) -> &'m [FunctionId] {
     members.get(parent).and_then(|members| members.get(name)).map_or(&[], Vec::as_slice)
 }
