@@ -2,7 +2,7 @@
 
 use syn::{Expr, Pat};
 
-use crate::source::{called_path, name_of, ungrouped, words};
+use crate::source::{called_path, name_of, ungrouped, untyped, words};
 
 /// `tx` for `&mut *tx`, `tx.acquire().await?` and `Users::new(&mut tx)`, and `work` for `&work.tx`.
 pub(super) fn variables_in(expr: &Expr) -> Vec<String> {
@@ -31,9 +31,5 @@ fn is_constructor(call: &Expr) -> bool {
 }
 
 pub(super) fn variable_of(pattern: &Pat) -> Option<String> {
-    match pattern {
-        Pat::Ident(variable) => Some(name_of(&variable.ident)),
-        Pat::Type(typed) => variable_of(&typed.pat),
-        _ => None,
-    }
+    if let Pat::Ident(variable) = untyped(pattern) { Some(name_of(&variable.ident)) } else { None }
 }

@@ -43,12 +43,10 @@ mod unknown_connections;
 
 use std::collections::BTreeSet;
 
-use syn::visit::Visit;
-
 use self::index::Index;
 use crate::model::effects::Effects;
 use crate::schema::Schema;
-use crate::source::{Function, FunctionKind, Source, last_word, strings_in};
+use crate::source::{Function, FunctionKind, Macros, Node, Searchable, Source, last_word, strings_in};
 
 pub(crate) fn read(source: &Source, schema: &Schema) -> Vec<Effects> {
     let index = Index::of(source);
@@ -73,17 +71,10 @@ pub(crate) fn read(source: &Source, schema: &Schema) -> Vec<Effects> {
 
 /// Whether a call that is left in an `impl` block or a trait may be of this macro, or may have come from it.
 fn may_be_in_block(source: &Source, definition: &Function) -> bool {
-    struct Search<'a>(&'a Function, bool);
-
-    impl Visit<'_> for Search<'_> {
-        fn visit_item_macro(&mut self, _: &syn::ItemMacro) {}
-
-        fn visit_macro(&mut self, call: &syn::Macro) {
-            self.1 |= last_word(&call.path) == self.0.name || !strings_in(call.tokens.clone()).is_empty();
-        }
-    }
-
-    let mut search = Search(definition, false);
-    source.items().for_each(|(_, item)| search.visit_item(item));
-    search.1
+    let may_be_it = |node: Node| {
+        let Node::Macro(call) = node else { return false };
+        last_word(&call.path) == definition.name || !strings_in(call.tokens.clone()).is_empty()
+    };
+    let mut items = source.items().filter(|(_, item)| !matches!(item, syn::Item::Macro(_)));
+    items.any(|(_, item)| item.any_node(Macros::Skipped, may_be_it))
 }

@@ -9,7 +9,7 @@ use super::index::Index;
 use super::picks::Picks;
 use crate::model::bindings::{Arguments, Value};
 use crate::model::effects::Invalidation;
-use crate::source::{Function, ItemPath, Macros, ModuleId, Searchable, name_of, words};
+use crate::source::{Function, ItemPath, Macros, ModuleId, Searchable, lone_name, name_of, words};
 
 /// For a literal list: the text of each element, or that of each part if the elements are tuples.
 pub(super) type List = Vec<Vec<Option<String>>>;
@@ -139,8 +139,7 @@ impl<'a> Scope<'a> {
 
     /// The index of the variable that the expression consists of.
     pub(super) fn position(&self, expr: &Expr) -> Option<usize> {
-        let Expr::Path(path) = expr else { return None };
-        let name = name_of(path.path.get_ident()?);
+        let name = name_of(lone_name(expr)?);
         self.variables.iter().rposition(|variable| variable.name == name)
     }
 
@@ -230,11 +229,8 @@ impl<'a> Scope<'a> {
             let Some((field, _)) = fields.find(|(_, own)| own == member) else { continue };
             let mut types = self.types_in(*module, &field.ty);
             // The field's type may be one of the struct's type arguments.
-            if declared
-                .generics
-                .type_params()
-                .any(|parameter| has_type(&types, |name| parameter.ident == name))
-            {
+            let mut parameters = declared.generics.type_params();
+            if parameters.any(|parameter| has_type(&types, |name| parameter.ident == name)) {
                 types.extend(outer.iter().filter(|other| *other != path).cloned());
             }
             return types;

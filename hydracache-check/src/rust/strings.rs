@@ -165,7 +165,7 @@ fn begins_write(text: &str) -> bool {
 }
 
 /// The start of a chain of method calls.
-fn root_of(expr: &Expr) -> &Expr {
+pub(super) fn root_of(expr: &Expr) -> &Expr {
     match expr {
         Expr::MethodCall(call) => root_of(&call.receiver),
         Expr::Reference(reference) => root_of(&reference.expr),

@@ -5,6 +5,7 @@
 use syn::Expr;
 
 use super::scope::{Scope, has_type};
+use super::strings::root_of;
 use crate::source::{
     Function, Macros, Node, Searchable, called_name, called_path, last_word, name_of, words,
 };
@@ -93,12 +94,8 @@ fn is_awaited(condition: &Expr) -> bool {
 }
 
 fn is_channel(list: &Expr) -> bool {
-    match list {
-        Expr::Path(path) => matches!(last_word(&path.path).rsplit('_').next(), Some("rx" | "receiver")),
-        Expr::Reference(inner) => is_channel(&inner.expr),
-        Expr::MethodCall(call) => is_channel(&call.receiver),
-        _ => false,
-    }
+    let Expr::Path(root) = root_of(list) else { return false };
+    matches!(last_word(&root.path).rsplit('_').next(), Some("rx" | "receiver"))
 }
 
 /// Whether the expression has a call of a driver that sends a statement.

@@ -8,9 +8,9 @@ use syn::{Expr, FnArg, Type};
 
 use super::arguments::{sqlx_name, start_of};
 use super::borrows::variable_of;
-use super::scope::{Scope, has_type};
+use super::scope::{Scope, Variable, has_type};
 use crate::model::effects::Names;
-use crate::source::{name_of, ungrouped};
+use crate::source::{lone_name, name_of, ungrouped};
 use crate::vocabulary::drivers;
 
 /// The variables in scope. A later one shadows an earlier one.
@@ -59,8 +59,7 @@ impl Handles {
     }
 
     fn find(&self, expr: &Expr) -> Holds {
-        let Expr::Path(path) = ungrouped(expr) else { return Holds::Nothing };
-        let Some(name) = path.path.get_ident().map(name_of) else { return Holds::Nothing };
+        let Some(name) = lone_name(ungrouped(expr)).map(name_of) else { return Holds::Nothing };
         self.0.iter().rfind(|(own, _)| *own == name).map_or(Holds::Nothing, |(_, holds)| *holds)
     }
 }
@@ -68,20 +67,14 @@ impl Handles {
 /// The positions of these parameters. Leaves out a `GenericClient`, whose usual argument is the driver's
 /// plain `Client`.
 pub(super) fn positions_of(connections: &Names, scope: &Scope) -> BTreeSet<usize> {
-    let fits = |name: String| {
-        connections.contains(&name)
-            && !scope
-                .variables
-                .iter()
-                .any(|own| own.name == name && has_type(&own.types, |name| name == "GenericClient"))
-    };
+    let is_generic_client = |own: &&Variable| has_type(&own.types, |name| name == "GenericClient");
+    let clients: Names =
+        scope.variables.iter().filter(is_generic_client).map(|own| own.name.clone()).collect();
+    let fits = |name: String| connections.contains(&name) && !clients.contains(&name);
+    let has_connection =
+        |input: &FnArg| matches!(input, FnArg::Typed(typed) if variable_of(&typed.pat).is_some_and(fits));
     let inputs = scope.function.inputs().enumerate();
-    inputs
-        .filter(
-            |(_, input)| matches!(input, FnArg::Typed(typed) if variable_of(&typed.pat).is_some_and(fits)),
-        )
-        .map(|(position, _)| position)
-        .collect()
+    inputs.filter(|(_, input)| has_connection(input)).map(|(position, _)| position).collect()
 }
 
 /// Whether it is `query(..).execute(_)` of sqlx, perhaps through a variable or a builder.

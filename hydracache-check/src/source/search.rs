@@ -38,10 +38,8 @@ pub(crate) trait Searchable {
     }
 
     fn names(&self) -> Vec<String> {
-        self.find_all(
-            Macros::Skipped,
-            |node| if let Node::Name(own) = node { Some(name_of(own)) } else { None },
-        )
+        let name = |node: Node| if let Node::Name(own) = node { Some(name_of(own)) } else { None };
+        self.find_all(Macros::Skipped, name)
     }
 
     fn paths(&self, macros: Macros) -> Vec<Vec<String>> {
@@ -66,7 +64,7 @@ macro_rules! searchable {
     )*};
 }
 
-searchable!(Block: visit_block, Expr: visit_expr, File: visit_file, Stmt: visit_stmt);
+searchable!(Block: visit_block, Expr: visit_expr, Item: visit_item, File: visit_file, Stmt: visit_stmt);
 searchable!(FnArg: visit_fn_arg, Pat: visit_pat, Signature: visit_signature, Type: visit_type);
 searchable!(PredicateType: visit_predicate_type, TypeParam: visit_type_param);
 

@@ -1,6 +1,6 @@
 //! Where each variable of a function gets its value, and what may change it.
 //!
-//! The walks in `code/` and `orm/` go through a body once. In a loop, a later line can change what an
+//! The walks in `rust/` and `orm/` go through a body once. In a loop, a later line can change what an
 //! earlier one sees, so a binding needs all the changes first.
 
 use std::ops::Range;
@@ -10,7 +10,11 @@ use foldhash::HashMap;
 use syn::visit::{self, Visit};
 use syn::{BinOp, Expr, ExprMethodCall, Ident, Pat, Stmt};
 
+use super::syntax::leaves;
 use super::{Function, is_written_out, last_word, name_of, name_of_member, ungrouped};
+
+pub(crate) const PRINTING_MACROS: [&str; 8] =
+    ["debug", "eprintln", "error", "format", "info", "println", "trace", "warn"];
 
 #[derive(Default)]
 pub(crate) struct Variables<'a> {
@@ -142,21 +146,6 @@ impl<'a> Variables<'a> {
         visit(self);
         self.visible.truncate(outside);
     }
-
-    /// The code in a macro call is parsed anew each time, so nothing can refer to it.
-    fn visit_tokens(&mut self, tokens: proc_macro2::TokenStream, may_change: bool) {
-        for token in tokens {
-            match token {
-                proc_macro2::TokenTree::Group(group) => self.visit_tokens(group.stream(), may_change),
-                proc_macro2::TokenTree::Ident(name) => {
-                    let Some(at) = self.position(&name) else { continue };
-                    self.all[at].uses += 1;
-                    self.all[at].is_lent |= may_change && self.all[at].is_mutable;
-                }
-                _ => {}
-            }
-        }
-    }
 }
 
 impl<'a> Visit<'a> for Variables<'a> {
@@ -197,10 +186,8 @@ impl<'a> Visit<'a> for Variables<'a> {
                 local.init.iter().for_each(|init| self.visit_local_init(init));
                 // With another `cfg`, the name means an earlier variable.
                 let is_conditional = local.attrs.iter().any(|attribute| attribute.path().is_ident("cfg"));
-                self.declare(
-                    &local.pat,
-                    local.init.as_ref().filter(|_| !is_conditional).map(|own| &*own.expr),
-                );
+                let value = local.init.as_ref().filter(|_| !is_conditional);
+                self.declare(&local.pat, value.map(|own| &*own.expr));
             }
             _ => visit::visit_stmt(self, statement),
         }
@@ -282,12 +269,15 @@ impl<'a> Visit<'a> for Variables<'a> {
         visit::visit_expr_method_call(self, call);
     }
 
+    /// The code in a macro call is parsed anew each time, so nothing can refer to it.
     fn visit_macro(&mut self, call: &'a syn::Macro) {
-        let only_prints = matches!(
-            &*last_word(&call.path),
-            "debug" | "eprintln" | "error" | "format" | "info" | "println" | "trace" | "warn"
-        );
-        self.visit_tokens(call.tokens.clone(), !only_prints);
+        let may_change = !PRINTING_MACROS.contains(&&*last_word(&call.path));
+        for token in leaves(call.tokens.clone()) {
+            let proc_macro2::TokenTree::Ident(name) = token else { continue };
+            let Some(at) = self.position(&name) else { continue };
+            self.all[at].uses += 1;
+            self.all[at].is_lent |= may_change && self.all[at].is_mutable;
+        }
     }
 }
 

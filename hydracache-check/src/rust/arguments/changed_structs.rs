@@ -2,14 +2,15 @@
 
 use std::ptr;
 
-use syn::{Expr, PatIdent, ReceiverKind, Stmt};
+use syn::{Expr, FnArg, PatIdent, Stmt};
 
+use super::held_values::is_shared_or_moved;
 use super::last_writes::is_last;
 use super::result_of_write::success_type;
 use crate::model::bindings::{Conversion, RESULT, Type, Value};
 use crate::rust::scope::Scope;
 use crate::source::variables::{Variables, only_reads};
-use crate::source::{arguments_of, is_written_out, without_errors, wrapped_in};
+use crate::source::{arguments_of, is_written_out, lone_name, without_errors, wrapped_in};
 
 impl Scope<'_> {
     /// What a `mut` variable holds, if it is a struct of which the function changes only some fields.
@@ -30,30 +31,24 @@ impl Scope<'_> {
 
     fn has_reading_method(&self, owner: &[String], name: &str) -> bool {
         let functions = self.index.source.functions.iter();
-        let mut methods =
-            functions.filter(|own| own.name == name && own.owner.as_ref() == owner.last()).peekable();
-        methods.peek().is_some()
-            && methods.all(|method| {
-                let receiver = method.signature.as_ref().and_then(syn::Signature::receiver);
-                receiver.is_some_and(|own| {
-                    matches!(own.kind, ReceiverKind::Value | ReceiverKind::Reference(_, _, None))
-                })
-            })
+        let methods: Vec<_> =
+            functions.filter(|own| own.name == name && own.owner.as_ref() == owner.last()).collect();
+        let keeps = |input: &FnArg| matches!(input, FnArg::Receiver(own) if is_shared_or_moved(own));
+        !methods.is_empty() && methods.iter().all(|method| method.inputs().next().is_some_and(keeps))
     }
 
     /// The result, if this is the argument `row` in a body that ends with `row.save(db)?; Ok(row)`.
     pub(in crate::rust) fn returned_after_call(&self, argument: &Expr) -> Option<Value> {
         let statements = &self.function.body.stmts[..];
         let [.., Stmt::Expr(call, Some(_)), Stmt::Expr(tail, None)] = statements else { return None };
-        let Expr::Path(returned) = wrapped_in(tail, "Ok")? else { return None };
-        let name = returned.path.get_ident().filter(|name| is_written_out(name))?;
+        let name = lone_name(wrapped_in(tail, "Ok")?).filter(|name| is_written_out(name))?;
         let arguments = arguments_of(without_errors(call));
         let variable = match argument {
             Expr::Reference(syn::ExprReference { expr, mutability: None, .. }) => expr,
             other => other,
         };
         let is_returned = arguments.iter().any(|own| ptr::eq(*own, argument))
-            && matches!(variable, Expr::Path(own) if own.path.get_ident().is_some_and(|own| own == name && is_written_out(own)))
+            && lone_name(variable).is_some_and(|own| own == name && is_written_out(own))
             && self.variables.iter().all(|own| own.name != RESULT)
             && is_last(statements, statements.len() - 2, &arguments);
         let of_type = self.type_of(self.function.module, success_type(self).filter(|_| is_returned)?)?;

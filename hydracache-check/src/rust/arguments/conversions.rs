@@ -1,10 +1,7 @@
 //! The conversions after which a tag can still spell the value that the database gets.
 
-use syn::Expr;
-
 use crate::model::bindings::{Conversion, Id, Type, Value};
 use crate::model::id_types::is_lossless;
-use crate::source::{arguments_of, called_path, words};
 
 /// The program's own types may have any method with these names, so only `clone` counts for them.
 pub(super) fn after_method(value: Value, method: &str) -> Option<Value> {
@@ -33,14 +30,7 @@ pub(super) fn cast(value: Value, target: Type) -> Option<Value> {
     }
 }
 
-/// `i64` and `id` for `i64::from(id)`.
-pub(super) fn argument_of_from(expr: &Expr) -> Option<(String, &Expr)> {
-    match &words(called_path(expr)?)[..] {
-        [target, method] if method == "from" => Some((target.clone(), arguments_of(expr).first()?)),
-        _ => None,
-    }
-}
-
+/// For `i64::from(id)`.
 pub(super) fn from(value: Value, target: &str) -> Option<Value> {
     let id = match value.of_type {
         // The result keeps no name for what came from an `Option`.

@@ -2,7 +2,7 @@
 
 use syn::{GenericArgument, Item, ItemStruct, Member, PathArguments, Visibility};
 
-use crate::model::bindings::{Id, Type, Value, Wraps};
+use crate::model::bindings::{ELEMENT, Id, Type, Value, Wraps};
 use crate::model::id_types::is_lossless;
 use crate::rust::scope::Scope;
 use crate::source::options::options;
@@ -142,6 +142,13 @@ impl<'a> Scope<'a> {
         value.path.push(name_of_member(member));
         Some(value)
     }
+}
+
+/// Each element, if the value is a list.
+pub(super) fn element_of(mut list: Value) -> Option<Value> {
+    let Type::List(element) = list.of_type else { return None };
+    list.path.push(ELEMENT.to_owned());
+    Some(Value { of_type: *element, ..list })
 }
 
 /// Whether a driver's derive passes the only field to the database as it is.

@@ -3,10 +3,13 @@
 use syn::{Expr, FnArg, Member, Pat, Receiver, ReceiverKind, UnOp};
 
 use super::conversions;
-use super::declared_types::EXTRACTORS;
-use crate::model::bindings::{ELEMENT, RESULT, Type, Value};
+use super::declared_types::{EXTRACTORS, element_of};
+use crate::model::bindings::{RESULT, Type, Value};
 use crate::rust::scope::Scope;
-use crate::source::{is_written_out, last_word, name_of, ungrouped, without_iterators, wrapped_in};
+use crate::source::{
+    arguments_of, called_path, is_written_out, last_word, name_of, ungrouped, without_iterators, words,
+    wrapped_in,
+};
 
 /// The variables in a pattern that hold an argument.
 pub(in crate::rust) type Held = Vec<(String, Value)>;
@@ -14,9 +17,8 @@ pub(in crate::rust) type Held = Vec<(String, Value)>;
 impl Scope<'_> {
     /// Gives the declared parameters their values.
     pub(in crate::rust) fn hold_arguments(&mut self) {
-        let parameters = self.function.inputs();
         let mut held = Held::new();
-        for (position, parameter) in parameters.enumerate() {
+        for (position, parameter) in self.function.inputs().enumerate() {
             held.extend(self.held_by_parameter(position, parameter).unwrap_or_default());
         }
         // In an attribute, this name means the returned value.
@@ -31,19 +33,14 @@ impl Scope<'_> {
                 return None;
             }
             FnArg::Typed(typed) => (Some(&*typed.pat), &*typed.ty),
-            FnArg::Receiver(receiver) if is_immutable(receiver) => (None, self.function.self_type.as_ref()?),
+            FnArg::Receiver(receiver) if receiver.mutability.is_none() && is_shared_or_moved(receiver) => {
+                (None, self.function.self_type.as_ref()?)
+            }
             FnArg::Receiver(_) => return None,
         };
         let of_type = self.type_of(self.function.module, written)?;
         let argument = Some((position, of_type.clone()));
-        let whole = Value {
-            path: Vec::new(),
-            of_type,
-            argument,
-            visible_in: Vec::new(),
-            conversion: None,
-            changed: Vec::new(),
-        };
+        let whole = Value { path: Vec::new(), argument, ..Value::result(of_type) };
         let mut held = match pattern {
             Some(pattern) => self.held_in(pattern, whole),
             None => vec![("self".to_owned(), whole)],
@@ -83,11 +80,8 @@ impl Scope<'_> {
         {
             return self.held_in_loop(&pair.elems[1], &call.receiver);
         }
-        let Some(mut value) = self.value_of(without_iterators(elements)) else { return Held::new() };
-        let Type::List(element) = value.of_type else { return Held::new() };
-        value.of_type = *element;
-        value.path.push(ELEMENT.to_owned());
-        self.held_in(pattern, value)
+        let element = self.value_of(without_iterators(elements)).and_then(element_of);
+        element.map(|element| self.held_in(pattern, element)).unwrap_or_default()
     }
 
     fn held_in(&self, pattern: &Pat, value: Value) -> Held {
@@ -122,11 +116,9 @@ impl Scope<'_> {
                 let parts = elems.iter().enumerate();
                 parts.flat_map(|(at, part)| self.held_in_field(part, &value, &Member::from(at))).collect()
             }
-            (Pat::Struct(parts), _) => parts
-                .fields
-                .iter()
-                .flat_map(|part| self.held_in_field(&part.pat, &value, &part.member))
-                .collect(),
+            (Pat::Struct(syn::PatStruct { fields, .. }), _) => {
+                fields.iter().flat_map(|part| self.held_in_field(&part.pat, &value, &part.member)).collect()
+            }
             _ => Held::new(),
         }
     }
@@ -161,19 +153,20 @@ impl Scope<'_> {
             Expr::Cast(cast) => {
                 conversions::cast(self.value_of(&cast.expr)?, self.type_of(self.function.module, &cast.ty)?)
             }
-            _ => match conversions::argument_of_from(expr) {
-                Some((target, inner)) => conversions::from(self.value_of(inner)?, &target),
-                None => self.value_of(wrapped_in(expr, "Some")?).filter(|value| value.of_type.id().is_some()),
+            _ => match &words(called_path(expr)?)[..] {
+                [target, method] if method == "from" => {
+                    conversions::from(self.value_of(arguments_of(expr).first()?)?, target)
+                }
+                _ => self.value_of(wrapped_in(expr, "Some")?).filter(|value| value.of_type.id().is_some()),
             },
         }
     }
 }
 
-fn is_immutable(receiver: &Receiver) -> bool {
-    receiver.mutability.is_none()
-        && matches!(receiver.kind, ReceiverKind::Value | ReceiverKind::Reference(_, _, None))
+pub(super) fn is_shared_or_moved(receiver: &Receiver) -> bool {
+    matches!(receiver.kind, ReceiverKind::Value | ReceiverKind::Reference(_, _, None))
 }
 
-fn has_rest<'p>(patterns: impl IntoIterator<Item = &'p Pat>) -> bool {
+pub(super) fn has_rest<'p>(patterns: impl IntoIterator<Item = &'p Pat>) -> bool {
     patterns.into_iter().any(|pattern| matches!(pattern, Pat::Rest(_)))
 }

@@ -6,12 +6,11 @@
 use syn::visit::{self, Visit};
 use syn::{Expr, ExprMethodCall, Ident, Stmt};
 
+use crate::source::variables::PRINTING_MACROS;
 use crate::source::{
-    Adapter, Searchable, identifiers, last_word, macro_contents, name_of, without_errors, wrapped_in,
+    Adapter, Searchable, identifiers, last_word, lone_name, macro_contents, name_of, without_errors,
+    wrapped_in,
 };
-
-const HARMLESS_MACROS: [&str; 9] =
-    ["debug", "eprintln", "error", "format", "info", "println", "trace", "vec", "warn"];
 
 /// Whether the function returns a result whenever a call in the statement at this index is committed. Its
 /// transaction may be one of these operands.
@@ -50,19 +49,14 @@ fn variable_in(executor: &Expr) -> Option<&Ident> {
         Expr::Reference(syn::ExprReference { expr: inner, .. })
         | Expr::Unary(syn::ExprUnary { expr: inner, .. }) => variable_in(inner),
         Expr::MethodCall(call) if call.method == "as_mut" => variable_in(&call.receiver),
-        Expr::Path(path) => path.path.get_ident(),
-        _ => None,
+        _ => lone_name(executor),
     }
 }
 
 fn commits(statement: &Stmt, transaction: &Ident) -> bool {
     let Stmt::Expr(expr, Some(_)) = statement else { return false };
     matches!(without_errors(expr), Expr::MethodCall(call)
-        if call.method == "commit" && is_variable(&call.receiver, transaction))
-}
-
-fn is_variable(expr: &Expr, name: &Ident) -> bool {
-    matches!(expr, Expr::Path(path) if path.path.is_ident(name))
+        if call.method == "commit" && lone_name(&call.receiver) == Some(transaction))
 }
 
 /// Whether the statement is a `let` with this variable in its pattern.
@@ -92,7 +86,7 @@ impl<'a> Findings<'a> {
     }
 
     fn note_move(&mut self, expr: &Expr) {
-        self.moves_variable |= self.variable.is_some_and(|name| is_variable(expr, name));
+        self.moves_variable |= self.variable.is_some_and(|name| lone_name(expr) == Some(name));
     }
 }
 
@@ -123,7 +117,8 @@ impl Visit<'_> for Findings<'_> {
     }
 
     fn visit_macro(&mut self, call: &syn::Macro) {
-        let is_harmless = HARMLESS_MACROS.contains(&&*last_word(&call.path));
+        let name = last_word(&call.path);
+        let is_harmless = name == "vec" || PRINTING_MACROS.contains(&&*name);
         self.may_fail |= !is_harmless;
         // Parsing is slow, and the contents of most other macros cannot add a finding.
         let matters =

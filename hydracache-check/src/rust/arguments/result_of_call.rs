@@ -5,16 +5,17 @@
 
 use syn::{Expr, ExprMethodCall, ExprStruct, FnArg, GenericArgument, Ident, Member, Pat, Stmt};
 
-use super::declared_types::first_argument;
+use super::declared_types::{element_of, first_argument};
+use super::held_values::has_rest;
 use super::last_writes::{has_question_mark, is_last, returns_early};
 use super::result_of_write::{declaration_of, is_fixed, success_type};
 use super::start_of;
-use crate::model::bindings::{ELEMENT, RESULT, Type, Value};
+use crate::model::bindings::{RESULT, Type, Value};
 use crate::model::outcome::Outcome;
 use crate::rust::scope::Scope;
 use crate::source::{
-    Adapter, arguments_of, called_name, called_path, last_word, name_of, name_of_member, ungrouped,
-    without_errors, words, wrapped_in,
+    Adapter, arguments_of, called_name, called_path, last_word, lone_name, name_of, name_of_member,
+    ungrouped, untyped, without_errors, words, wrapped_in,
 };
 
 /// The outcome, and the call itself.
@@ -22,15 +23,8 @@ pub(in crate::rust) fn outcome_of<'a>(scope: &Scope<'a>) -> Option<(Outcome, &'a
     let statements = &scope.function.body.stmts[..];
     let Some(Stmt::Expr(tail, None)) = statements.last() else { return None };
     let shape = Shape::of(scope)?;
-    let mut trace = Trace {
-        scope,
-        statements,
-        at: statements.len() - 1,
-        outermost: None,
-        shape,
-        mapped: None,
-        written: None,
-    };
+    let at = statements.len() - 1;
+    let mut trace = Trace { scope, statements, at, outermost: None, shape, mapped: None, written: None };
     let call = trace.follow(tail)?;
     trace.finish(call)
 }
@@ -53,21 +47,17 @@ impl Shape {
         };
         let written = inside_option.or(success).unwrap_or(whole);
         let mut row = Value::result(scope.type_of(scope.function.module, written)?);
-        if let Type::List(element) = row.of_type {
+        if let Some(element) = element_of(row.clone()) {
             // A set drops rows.
             if !matches!(written, syn::Type::Path(named) if last_word(&named.path) == "Vec") {
                 return None;
             }
-            row.of_type = *element;
-            row.path.push(ELEMENT.to_owned());
+            row = element;
         }
         // In an attribute, the name may then mean the argument.
         let has_namesake = scope.variables.iter().any(|argument| argument.name == RESULT);
-        (!has_namesake).then(|| Self {
-            row,
-            is_fallible: success.is_some(),
-            is_optional: inside_option.is_some(),
-        })
+        let shape = Self { row, is_fallible: success.is_some(), is_optional: inside_option.is_some() };
+        (!has_namesake).then_some(shape)
     }
 }
 
@@ -124,12 +114,8 @@ impl<'a> Trace<'a, '_> {
     }
 
     fn is_foreign(&self, method: &str) -> bool {
-        self.scope
-            .index
-            .source
-            .functions
-            .iter()
-            .all(|own| own.name != method || own.arity_as_method().is_none())
+        let functions = &self.scope.index.source.functions;
+        functions.iter().all(|own| own.name != method || own.arity_as_method().is_none())
     }
 
     /// The `transaction` of an ORM returns what its closure does.
@@ -199,7 +185,7 @@ impl<'a> Trace<'a, '_> {
         match ungrouped(mapper) {
             Expr::Closure(closure) => {
                 let input = closure.inputs.first()?;
-                let row = match if let Pat::Type(typed) = input { &*typed.pat } else { input } {
+                let row = match untyped(input) {
                     Pat::Ident(row) => row,
                     Pat::Tuple(parts) => return self.map_tuple(only_literal(&closure.body)?, parts),
                     _ => return None,
@@ -237,12 +223,12 @@ impl<'a> Trace<'a, '_> {
 
     /// For `|(id, title)| Post { id, title }`.
     fn map_tuple(&mut self, literal: &ExprStruct, row: &syn::PatTuple) -> Option<()> {
-        if row.elems.iter().any(|part| matches!(part, Pat::Rest(_))) {
+        if has_rest(&row.elems) {
             return None;
         }
         self.written = Some(Type::Tuple(vec![Type::Other; row.elems.len()]));
         self.note_fields(literal, |expr| {
-            let name = path_of(expr)?.get_ident()?;
+            let name = lone_name(expr)?;
             Some(row.elems.iter().position(|part| is_fixed(part, name))?.to_string())
         })
     }
@@ -283,10 +269,8 @@ impl<'a> Trace<'a, '_> {
             Some(fields) => (self.written.unwrap_or(Type::Other), fields, None),
             None => (row.of_type.clone(), self.scope.fields_of(&row), Some(row)),
         };
-        Some((
-            Outcome { at: name.span().start(), row_type, row, fields, fields_of_first, is_list, is_final },
-            call,
-        ))
+        let at = name.span().start();
+        Some((Outcome { at, row_type, row, fields, fields_of_first, is_list, is_final }, call))
     }
 }
 
@@ -295,10 +279,6 @@ fn call_of<'e>(expr: &'e Expr, method: &str) -> Option<&'e ExprMethodCall> {
         Expr::MethodCall(call) if call.method == method => Some(call),
         _ => None,
     }
-}
-
-fn path_of(expr: &Expr) -> Option<&syn::Path> {
-    if let Expr::Path(path) = expr { Some(&path.path) } else { None }
 }
 
 fn only_literal(body: &Expr) -> Option<&ExprStruct> {
@@ -316,7 +296,7 @@ fn only_literal(body: &Expr) -> Option<&ExprStruct> {
 fn field_in(expr: &Expr) -> Option<(&Ident, String)> {
     let expr = call_of(expr, "clone").map_or(expr, |copy| &copy.receiver);
     let Expr::Field(field) = ungrouped(expr) else { return None };
-    Some((path_of(&field.base)?.get_ident()?, name_of_member(&field.member)))
+    Some((lone_name(&field.base)?, name_of_member(&field.member)))
 }
 
 /// `Post` for `load::<Post>(..)`, and for `query_as::<_, Post>(..).fetch_all(..)`.

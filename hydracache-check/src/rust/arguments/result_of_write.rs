@@ -12,7 +12,8 @@ use crate::model::bindings::{Type, Value};
 use crate::model::outcome::Outcome;
 use crate::rust::scope::Scope;
 use crate::source::{
-    Macros, Node, Searchable, is_written_out, last_word, name_of, options, without_errors, wrapped_in,
+    Macros, Node, Searchable, is_written_out, last_word, name_of, options, untyped, without_errors,
+    wrapped_in,
 };
 use crate::sql::{Fetched, Returned};
 
@@ -171,7 +172,7 @@ impl<'a> Trace<'a, '_> {
     fn add_variable(&mut self, name: &Ident, used_at: usize, part: &Part, value: Value) {
         let Some(at) = declaration_of(self.statements, name, used_at) else { return };
         let Stmt::Local(syn::Local { pat, init: Some(init), .. }) = &self.statements[at] else { return };
-        let pattern = if let Pat::Type(typed) = pat { &*typed.pat } else { pat };
+        let pattern = untyped(pat);
         match (pattern, part) {
             _ if init.diverge.is_some() => {}
             (Pat::Tuple(tuple), Part::Whole)

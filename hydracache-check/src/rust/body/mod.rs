@@ -19,7 +19,7 @@ use super::tasks::Tracking;
 use super::text::{arguments, without_conversions};
 use crate::model::effects::Effects;
 use crate::schema::Schema;
-use crate::source::{FunctionId, is_written_out, last_word, macro_contents, words};
+use crate::source::{FunctionId, is_written_out, last_word, macro_contents, untyped, words};
 
 /// The macros and methods whose strings are for people, as in `.context("delete from users")`.
 const MESSAGES: [&str; 17] = [
@@ -256,8 +256,8 @@ impl<'a> Body<'a> {
         self.scope.declare(pattern, &self.scope.types_of(value));
         self.scope.variables[first..].iter_mut().for_each(|variable| variable.has_query = has_query);
 
-        let untyped = if let Pat::Type(typed) = pattern { &typed.pat } else { pattern };
-        let (Pat::Ident(declared), Some(variable)) = (untyped, self.scope.variables.last_mut()) else {
+        let (Pat::Ident(declared), Some(variable)) = (untyped(pattern), self.scope.variables.last_mut())
+        else {
             return;
         };
         if declared.mutability.is_some() {
@@ -311,8 +311,7 @@ impl Visit<'_> for Body<'_> {
                 if is_conditional {
                     self.scope.variables[first..].iter_mut().for_each(|variable| variable.value = None);
                 }
-                let untyped = if let Pat::Type(typed) = pat { &typed.pat } else { pat };
-                if matches!(untyped, Pat::Ident(own) if is_conditional || !is_written_out(&own.ident)) {
+                if matches!(untyped(pat), Pat::Ident(own) if is_conditional || !is_written_out(&own.ident)) {
                     self.scope.keep_hidden_text();
                 }
             }
