@@ -8,36 +8,25 @@ use syn::{Expr, ExprMethodCall, Ident, Item, Member, Pat, ReturnType, Stmt};
 use super::declared_types::{derives, first_argument};
 use super::driver_parameters::{parameters_of, sqlx_name, start_of};
 use super::last_writes::{declares, executor_of, is_last};
+use super::runs::Runs;
 use crate::model::bindings::{Type, Value};
 use crate::model::outcome::Outcome;
 use crate::rust::scope::Scope;
 use crate::source::{
-    Macros, Node, Searchable, is_written_out, last_word, name_of, options, untyped, without_errors,
-    wrapped_in,
+    Macros, Node, Searchable, is_written_out, last_word, lone_name, name_of, options, untyped,
+    without_errors, wrapped_in,
 };
 use crate::sql::{Fetched, Returned};
 
-/// Where in a query the result comes from.
-pub(super) enum Source {
-    Outcome(Returned),
-    /// A parameter is this part of the result. A query in a variable may have others before it.
-    Parameter {
-        from_end: usize,
-        value: Value,
-    },
-}
-
-/// Each source, with the start of its query.
-pub(super) fn sources<'a>(scope: &Scope<'a>) -> Vec<(&'a Expr, Source)> {
+/// Notes in each run which of its outcomes and parameters the function returns.
+pub(super) fn add_result(scope: &Scope, runs: &mut Runs) {
     let statements = &scope.function.body.stmts[..];
     let of_type = success_type(scope).and_then(|written| scope.type_of(scope.function.module, written));
-    let (Some(Stmt::Expr(tail, None)), Some(of_type)) = (statements.last(), of_type) else {
-        return Vec::new();
-    };
-    let result = Value::result(of_type);
-    let mut trace = Trace { scope, statements, found: Vec::new() };
-    trace.add(wrapped_in(tail, "Ok").unwrap_or(tail), statements.len() - 1, &Part::Whole, result);
-    trace.found
+    if let (Some(Stmt::Expr(tail, None)), Some(of_type)) = (statements.last(), of_type) {
+        let returned = wrapped_in(tail, "Ok").unwrap_or(tail);
+        let mut trace = Trace { scope, statements, runs };
+        trace.add(returned, statements.len() - 1, &Part::Whole, Value::result(of_type));
+    }
 }
 
 /// The start of the query, and where its rows go, if the outcome's call runs a query of sqlx.
@@ -49,9 +38,8 @@ pub(super) fn fetched_by<'a>(
     let Expr::MethodCall(call) = call else { return None };
     let methods = if outcome.is_list { &["fetch_all"][..] } else { &["fetch_one", "fetch_optional"] };
     let statements = &scope.function.body.stmts[..];
-    let trace = Trace { scope, statements, found: Vec::new() };
     let at = statements.iter().rposition(|statement| statement.span().start() <= outcome.at)?;
-    let (origin, name) = trace.sqlx_call(&call.receiver, at)?;
+    let (origin, name) = sqlx_call(statements, &call.receiver, at)?;
     let fields = outcome.fields.clone();
     let columns = match (&*name, origin, &outcome.row_type) {
         _ if !methods.iter().any(|method| call.method == method) => return None,
@@ -60,13 +48,11 @@ pub(super) fn fetched_by<'a>(
         ("query_as", Expr::Call(_), Type::Tuple(_)) => Returned::Positions(
             fields.into_iter().filter_map(|(at, own)| Some((at.parse().ok()?, own))).collect(),
         ),
-        ("query_as", _, row) => Returned::Columns(columns_of(scope, row, fields, origin)),
+        ("query_as", _, row) => columns_of(scope, row, fields, origin),
         _ => return None,
     };
-    Some((
-        start_of(&call.receiver),
-        Fetched { columns, is_list: outcome.is_list, is_final: outcome.is_final },
-    ))
+    let fetched = Fetched { columns, is_list: outcome.is_list, is_final: outcome.is_final };
+    Some((start_of(&call.receiver), fetched))
 }
 
 /// The type in `Ok`.
@@ -133,22 +119,18 @@ enum Part {
     Field(String),
 }
 
-struct Trace<'a, 'b> {
+struct Trace<'a, 'b, 'r> {
     scope: &'b Scope<'a>,
     statements: &'a [Stmt],
-    found: Vec<(&'a Expr, Source)>,
+    runs: &'b mut Runs<'r>,
 }
 
-impl<'a> Trace<'a, '_> {
+impl<'a> Trace<'a, '_, '_> {
     /// `value` is this part of the expression, which is in the statement with the index `at`.
     fn add(&mut self, expr: &'a Expr, at: usize, part: &Part, value: Value) {
         let expr = without_errors(expr);
         match (expr, part) {
-            (Expr::Path(path), _) => {
-                if let Some(name) = path.path.get_ident() {
-                    self.add_variable(name, at, part, value);
-                }
-            }
+            _ if let Some(name) = lone_name(expr) => self.add_variable(name, at, part, value),
             (Expr::MethodCall(call), _) if call.method == "fetch_one" || call.method == "execute" => {
                 self.add_outcome(call, at, part, value);
             }
@@ -203,10 +185,13 @@ impl<'a> Trace<'a, '_> {
                 continue;
             }
             // sqlx has its parameters before `execute`, and the other drivers get them with it.
-            let query = if self.sqlx_call(&call.receiver, at).is_some() { &call.receiver } else { run };
-            for (from_end, parameter) in parameters_of(query).iter().rev().enumerate() {
-                if matches!(without_copies(parameter), Expr::Path(path) if path.path.is_ident(name)) {
-                    self.found.push((start_of(query), Source::Parameter { from_end, value: value.clone() }));
+            let is_sqlx = sqlx_call(self.statements, &call.receiver, at).is_some();
+            let query = if is_sqlx { &call.receiver } else { run };
+            let Some(run) = self.runs.only_run_at(start_of(query)) else { continue };
+            // A query in a variable may have other parameters before these.
+            for (code, parameter) in parameters_of(query).iter().rev().zip(run.parameters.iter_mut().rev()) {
+                if parameter.is_none() && lone_name(without_copies(code)) == Some(name) {
+                    *parameter = Some(value.clone());
                 }
             }
         }
@@ -214,7 +199,7 @@ impl<'a> Trace<'a, '_> {
 
     fn add_outcome(&mut self, call: &'a ExprMethodCall, at: usize, part: &Part, value: Value) {
         let start = start_of(&call.receiver);
-        let Some((origin, name)) = self.sqlx_call(start, at) else { return };
+        let Some((origin, name)) = sqlx_call(self.statements, start, at) else { return };
         let returned = match (part, &*name) {
             (Part::RowId, _) => Returned::RowId(value),
             (Part::InsertId, _) => Returned::InsertId(value),
@@ -225,51 +210,41 @@ impl<'a> Trace<'a, '_> {
             (Part::Field(column), "query") if matches!(origin, Expr::Macro(_)) => {
                 Returned::Columns(vec![(column.clone(), value)])
             }
-            (Part::Whole, "query_as") => Returned::Columns(columns_of(
-                self.scope,
-                &value.of_type,
-                self.scope.fields_of(&value),
-                origin,
-            )),
+            (Part::Whole, "query_as") => {
+                columns_of(self.scope, &value.of_type, self.scope.fields_of(&value), origin)
+            }
             _ => return,
         };
-        if is_last(self.statements, at, &[executor_of(call)]) {
-            self.found.push((start, Source::Outcome(returned)));
+        if is_last(self.statements, at, &[executor_of(call)])
+            && let Some(run) = self.runs.only_run_at(start)
+        {
+            run.returned = Some(returned);
         }
-    }
-
-    /// The call of sqlx that a chain of `bind`s begins with, and its name. It may be in a variable.
-    fn sqlx_call(&self, chain: &'a Expr, at: usize) -> Option<(&'a Expr, String)> {
-        let Expr::Path(variable) = start_of(chain) else {
-            return Some((start_of(chain), sqlx_name(start_of(chain))?));
-        };
-        let Stmt::Local(local) =
-            &self.statements[declaration_of(self.statements, variable.path.get_ident()?, at)?]
-        else {
-            return None;
-        };
-        let value = start_of(&local.init.as_ref()?.expr);
-        Some((value, sqlx_name(value)?))
     }
 }
 
+/// The call of sqlx that a chain of `bind`s begins with, and its name. It may be in a variable.
+fn sqlx_call<'a>(statements: &'a [Stmt], chain: &'a Expr, at: usize) -> Option<(&'a Expr, String)> {
+    let mut start = start_of(chain);
+    if let Some(name) = lone_name(start) {
+        let Stmt::Local(local) = &statements[declaration_of(statements, name, at)?] else { return None };
+        start = start_of(&local.init.as_ref()?.expr);
+    }
+    Some((start, sqlx_name(start)?))
+}
+
 /// Those fields of a struct that get the columns with their names.
-pub(super) fn columns_of(
-    scope: &Scope,
-    row: &Type,
-    mut fields: Vec<(String, Value)>,
-    query: &Expr,
-) -> Vec<(String, Value)> {
-    let Some((_, declared)) = scope.struct_of(row) else { return Vec::new() };
+fn columns_of(scope: &Scope, row: &Type, mut fields: Vec<(String, Value)>, query: &Expr) -> Returned {
+    let Some((_, declared)) = scope.struct_of(row) else { return Returned::Columns(Vec::new()) };
     let has_options =
         |attributes: &[syn::Attribute]| attributes.iter().any(|own| own.path().is_ident("sqlx"));
     if !matches!(query, Expr::Macro(_)) && (!derives(declared, "FromRow") || has_options(&declared.attrs)) {
-        return Vec::new();
+        return Returned::Columns(Vec::new());
     }
     let plain = declared.fields.iter().filter(|field| !has_options(&field.attrs));
     let names: Vec<_> = plain.filter_map(|field| field.ident.as_ref()).map(name_of).collect();
     fields.retain(|(name, _)| names.contains(name));
-    fields
+    Returned::Columns(fields)
 }
 
 /// The expression from which this one takes a part, and that part.

@@ -7,16 +7,16 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ptr;
 
 use foldhash::HashMap;
+use syn::Expr;
 use syn::spanned::Spanned;
-use syn::{Expr, Pat};
 
 use super::driver_parameters::{parameters_of, start_of};
-use super::result_of_write::{self, Source};
+use super::result_of_write;
 use crate::model::bindings::{Arguments, Binding};
 use crate::model::outcome::Outcome;
 use crate::rust::callees::Usage;
 use crate::rust::scope::{Scope, Variable};
-use crate::source::{FunctionId, is_written_out};
+use crate::source::FunctionId;
 use crate::sql::{Bound, Fetched, Returned, Text};
 
 pub(in crate::rust) struct Runs<'a> {
@@ -25,7 +25,7 @@ pub(in crate::rust) struct Runs<'a> {
     returned_call: Option<&'a Expr>,
     by_text: HashMap<String, Mentions>,
     /// How many runs it has noted.
-    noted: usize,
+    pub(in crate::rust) noted: usize,
     /// The start of the chain of `bind`s that the walk is descending.
     open_chain: Option<*const Expr>,
 }
@@ -39,22 +39,15 @@ struct Mentions {
     stored: usize,
 }
 
-struct Run {
+pub(super) struct Run {
     number: usize,
     /// The address of the expression that takes the string.
     start: *const Expr,
-    parameters: Arguments,
+    pub(super) parameters: Arguments,
     /// The code of each parameter that is not an argument, by its position.
     refused: BTreeMap<usize, String>,
-    returned: Option<Returned>,
+    pub(super) returned: Option<Returned>,
     rows: Option<Fetched>,
-}
-
-/// What is known at the start of a `let`, before its variables hide others.
-pub(in crate::rust) struct Let {
-    first_variable: usize,
-    first_run: usize,
-    prepared: Option<String>,
 }
 
 impl<'a> Runs<'a> {
@@ -89,14 +82,8 @@ impl<'a> Runs<'a> {
             }
             parameters.push(value);
         }
-        self.by_text.entry(text).or_default().runs.push(Run {
-            number: self.noted,
-            start,
-            parameters,
-            refused,
-            returned: None,
-            rows: None,
-        });
+        let run = Run { number: self.noted, start, parameters, refused, returned: None, rows: None };
+        self.by_text.entry(text).or_default().runs.push(run);
         self.noted += 1;
     }
 
@@ -109,39 +96,24 @@ impl<'a> Runs<'a> {
         variable.query.clone()
     }
 
-    pub(in crate::rust) fn begin_let(&self, value: &Expr, scope: &Scope) -> Let {
-        Let {
-            first_variable: scope.variables.len(),
-            first_run: self.noted,
-            prepared: scope.prepared_in(value),
-        }
-    }
-
-    /// Notes a `let` whose variables are declared.
-    pub(in crate::rust) fn add_let(&mut self, pattern: &Pat, value: &Expr, begun: Let, scope: &mut Scope) {
-        let untyped = if let Pat::Type(typed) = pattern { &typed.pat } else { pattern };
-        let (Pat::Ident(declared), [variable]) = (untyped, &mut scope.variables[begun.first_variable..])
-        else {
-            return;
-        };
-        variable.prepared = begun.prepared;
-        if declared.mutability.is_none() && is_written_out(&declared.ident) {
-            variable.query = self.take_query(start_of(value), begun.first_run);
-        }
+    /// Notes a `let` that has declared this variable.
+    pub(in crate::rust) fn add_let(&mut self, variable: &Variable) {
         if let Some(text) = text_in(variable) {
             self.by_text.entry(text.clone()).or_default().stored += 1;
         }
     }
 
     /// A query of sqlx in a variable runs where the variable is used, and may get more parameters there.
-    fn take_query(&mut self, start: &Expr, first_run: usize) -> Option<(String, Arguments)> {
+    /// `first` is how many runs were noted before it.
+    pub(in crate::rust) fn take_query(&mut self, query: &Expr, first: usize) -> Option<(String, Arguments)> {
+        let start = start_of(query);
         // The other drivers have already run it.
         if matches!(start, Expr::MethodCall(_)) {
             return None;
         }
         self.by_text.iter_mut().find_map(|(text, mentions)| {
             // An earlier run in a macro may have had the same address.
-            let run = mentions.runs.pop_if(|run| run.number >= first_run && ptr::eq(run.start, start))?;
+            let run = mentions.runs.pop_if(|run| run.number >= first && ptr::eq(run.start, start))?;
             Some((text.clone(), run.parameters))
         })
     }
@@ -151,7 +123,7 @@ impl<'a> Runs<'a> {
         if self.by_text.values().all(|mentions| mentions.runs.is_empty()) {
             return;
         }
-        self.add_result(scope);
+        result_of_write::add_result(scope, &mut self);
         if let (Some(outcome), Some(call)) = (outcome, self.returned_call)
             && let Some((start, fetched)) = result_of_write::fetched_by(call, outcome, scope)
             && let Some(run) = self.only_run_at(start)
@@ -173,25 +145,11 @@ impl<'a> Runs<'a> {
     }
 
     /// One result cannot come from two runs, so a string that runs in two places has none.
-    fn only_run_at(&mut self, start: &Expr) -> Option<&mut Run> {
+    pub(super) fn only_run_at(&mut self, start: &Expr) -> Option<&mut Run> {
         self.by_text.values_mut().find_map(|mentions| match &mut mentions.runs[..] {
             [run] if ptr::eq(run.start, start) => Some(run),
             _ => None,
         })
-    }
-
-    fn add_result(&mut self, scope: &Scope) {
-        for (start, source) in result_of_write::sources(scope) {
-            let Some(run) = self.only_run_at(start) else { continue };
-            match source {
-                Source::Outcome(returned) => run.returned = Some(returned),
-                Source::Parameter { from_end, value } => {
-                    if let Some(parameter @ None) = run.parameters.iter_mut().nth_back(from_end) {
-                        *parameter = Some(value);
-                    }
-                }
-            }
-        }
     }
 }
 

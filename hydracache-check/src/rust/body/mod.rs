@@ -206,10 +206,17 @@ impl<'a> Body<'a> {
     fn visit_let(&mut self, pattern: &Pat, value: &Expr) {
         let first = self.scope.variables.len();
         let held = self.scope.held_by(pattern, value);
-        let begun = self.runs.begin_let(value, &self.scope);
+        let prepared = self.scope.prepared_in(value);
+        let first_run = self.runs.noted;
         self.visit_binding(pattern, value);
         self.scope.hold(held, first);
-        self.runs.add_let(pattern, value, begun, &mut self.scope);
+        if let (Pat::Ident(name), [variable]) = (untyped(pattern), &mut self.scope.variables[first..]) {
+            variable.prepared = prepared;
+            if name.mutability.is_none() && is_written_out(&name.ident) {
+                variable.query = self.runs.take_query(value, first_run);
+            }
+            self.runs.add_let(variable);
+        }
     }
 
     fn visit_for(&mut self, each: &syn::ExprForLoop) {
