@@ -13,7 +13,9 @@ use super::arguments::is_future_of_sqlx;
 use super::borrows::variable_of;
 use super::scope::{Scope, has_type};
 use super::tasks::{Runner, is_closure_type, is_future_type, is_spawn, runner_named};
-use crate::source::{FunctionId, called_name, last_word, macro_contents, name_of, ungrouped, words};
+use crate::source::{
+    FunctionId, arguments_of, called_name, last_word, lone_name, macro_contents, name_of, ungrouped, words,
+};
 
 /// What happens to a value, in case it is a closure or a future. The worst of its uses counts.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -84,9 +86,8 @@ impl Parameters {
             names.push(name.filter(|_| variable.is_some_and(|variable| has_type(&variable.types, is_code))));
         }
         // A recursive call finds this.
-        self.0
-            .borrow_mut()
-            .insert(id, names.iter().map(|name| name.as_ref().map(|_| Fate::Unknown)).collect());
+        let unknown = names.iter().map(|name| name.as_ref().map(|_| Fate::Unknown));
+        self.0.borrow_mut().insert(id, unknown.collect());
         if names.iter().all(Option::is_none) {
             return;
         }
@@ -141,9 +142,7 @@ fn may_use_signal(future: &Expr, scope: &Scope) -> bool {
     };
     match ungrouped(future) {
         Expr::Path(_) => true,
-        Expr::Call(call) => call.args.iter().any(is_local),
-        Expr::MethodCall(call) => is_local(&call.receiver) || call.args.iter().any(is_local),
-        _ => false,
+        other => arguments_of(other).into_iter().any(is_local),
     }
 }
 
@@ -198,12 +197,11 @@ impl<'a> Walk<'a> {
         }
         match expr {
             Expr::Closure(_) | Expr::Async(_) => self.code(expr, fate, Fate::Finishes),
-            Expr::Path(path) => {
-                if let Some(name) = path.path.get_ident() {
-                    let worst = self.uses.entry(name_of(name)).or_insert(Fate::Finishes);
-                    *worst = fate.max(self.around).max(*worst);
-                }
+            _ if let Some(name) = lone_name(expr) => {
+                let worst = self.uses.entry(name_of(name)).or_insert(Fate::Finishes);
+                *worst = fate.max(self.around).max(*worst);
             }
+            Expr::Path(_) => {}
             Expr::Await(future) => self.value(&future.base, Fate::Finishes),
             Expr::Call(call) => self.call(call, fate),
             Expr::MethodCall(call) => self.method_call(call, fate),
@@ -281,10 +279,7 @@ impl<'a> Walk<'a> {
             Expr::Path(group)
                 if name == "spawn" && fate == Fate::Dropped && self.is_left_to_caller(&group.path) =>
             {
-                return call
-                    .args
-                    .iter()
-                    .for_each(|task| self.code_or_value(task, Fate::LeftToCaller, Fate::Finishes));
+                return call.args.iter().for_each(|task| self.value(task, Fate::LeftToCaller));
             }
             Expr::Path(_) if name.starts_with("spawn") => Runner::SpawnsInGroup,
             _ => runner_named(&name, call.args.len()),
@@ -317,23 +312,19 @@ impl<'a> Walk<'a> {
     fn argument(&mut self, argument: &Expr, own: Option<Fate>, runner: Runner, of_call: Fate) {
         let if_awaited = if of_call == Fate::Finishes { Fate::Finishes } else { Fate::Unknown };
         let unless_spawned = if of_call.is_apart() { Fate::Unknown } else { Fate::Finishes };
-        let (fate, result) = match (own, runner) {
-            (Some(Fate::Finishes), _) => (unless_spawned, Fate::Finishes),
-            (Some(fate), _) => (fate, Fate::Finishes),
-            (None, Runner::Wraps) => (of_call, Fate::Finishes),
-            (None, Runner::Calls) => (unless_spawned, if_awaited),
-            (None, Runner::Blocks) => (Fate::Finishes, Fate::Finishes),
-            (None, Runner::Spawns) if of_call == Fate::Dropped => (Fate::Outlives, Fate::Finishes),
-            (None, Runner::SpawnsInGroup) if of_call != Fate::Finishes => (Fate::Spawned, Fate::Finishes),
-            (None, Runner::Spawns | Runner::SpawnsInGroup | Runner::RunsIfAwaited) => {
-                (if_awaited, Fate::Finishes)
-            }
-            (None, Runner::Routes) if matches!(argument, Expr::Closure(_)) => {
-                (Fate::Outlives, Fate::Finishes)
-            }
-            (None, Runner::Routes | Runner::Unknown) => (Fate::Unknown, Fate::Finishes),
+        let fate = match (own, runner) {
+            (Some(Fate::Finishes), _) => unless_spawned,
+            (Some(fate), _) => fate,
+            (None, Runner::Wraps) => of_call,
+            (None, Runner::Calls) => return self.code_or_value(argument, unless_spawned, if_awaited),
+            (None, Runner::Blocks) => Fate::Finishes,
+            (None, Runner::Spawns) if of_call == Fate::Dropped => Fate::Outlives,
+            (None, Runner::SpawnsInGroup) if of_call != Fate::Finishes => Fate::Spawned,
+            (None, Runner::Spawns | Runner::SpawnsInGroup | Runner::RunsIfAwaited) => if_awaited,
+            (None, Runner::Routes) if matches!(argument, Expr::Closure(_)) => Fate::Outlives,
+            (None, Runner::Routes | Runner::Unknown) => Fate::Unknown,
         };
-        self.code_or_value(argument, fate, result);
+        self.value(argument, fate);
     }
 
     fn code_or_value(&mut self, expr: &Expr, fate: Fate, result: Fate) {
@@ -345,11 +336,11 @@ impl<'a> Walk<'a> {
     }
 
     fn macro_call(&mut self, call: &syn::Macro, fate: Fate) {
-        if matches!(&*last_word(&call.path), "join" | "select" | "try_join") {
-            self.later_wait = Wait::Signal;
-        }
         let fate = match &*last_word(&call.path) {
-            "join" | "try_join" | "select" => Fate::Finishes,
+            "join" | "try_join" | "select" => {
+                self.later_wait = Wait::Signal;
+                Fate::Finishes
+            }
             "vec" | "pin" => fate,
             _ => Fate::Unknown,
         };

@@ -3,10 +3,11 @@
 use super::closures::is_code;
 use super::connections::foreign_names;
 use super::scope::{Scope, Types, has_type};
-use super::tasks::{is_closure_type, is_future_type, may_run_statements};
+use super::tasks::{has_call, is_closure_type, is_future_type};
 use super::transactions;
 use crate::model::completion::{Completion, Execution, Transaction};
 use crate::source::ItemPath;
+use crate::vocabulary::drivers;
 
 /// `scope` must have only the parameters. The walk through the body adds the tasks and loops.
 pub(super) fn read(scope: &Scope) -> Completion {
@@ -36,7 +37,7 @@ fn execution(scope: &Scope, returned: &Types, transaction: &Transaction) -> Exec
         Execution::ByCaller
     } else if !function.is_async() && has_type(returned, is_lazy_type) {
         Execution::Lazy
-    } else if may_run_statements(function) {
+    } else if has_call(&function.body, |name| drivers::may_run_statement(name, function.is_async())) {
         Execution::Runs
     } else {
         Execution::Unknown

@@ -85,11 +85,7 @@ impl Scope<'_> {
                 _ => return None,
             },
         };
-        if functions.is_empty() {
-            None
-        } else {
-            Some(functions.into_iter().map(Invalidation::Function).collect())
-        }
+        (!functions.is_empty()).then(|| functions.into_iter().map(Invalidation::Function).collect())
     }
 
     fn is_cache(&self, expr: &Expr) -> bool {

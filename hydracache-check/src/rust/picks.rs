@@ -1,32 +1,30 @@
 //! Counts through all combinations of the choices in a string.
 
+use std::ops::Range;
+
 /// The branch that one evaluation takes at each choice.
 #[derive(Default)]
 pub(super) struct Picks {
-    choices: Vec<Pick>,
+    /// The branches that are left at each choice. It takes the first of them.
+    choices: Vec<Range<usize>>,
     next: usize,
-}
-
-struct Pick {
-    taken: usize,
-    branches: usize,
 }
 
 impl Picks {
     pub(super) fn take(&mut self, branches: usize) -> usize {
         if self.next == self.choices.len() {
-            self.choices.push(Pick { taken: 0, branches });
+            self.choices.push(0..branches);
         }
         self.next += 1;
-        self.choices[self.next - 1].taken
+        self.choices[self.next - 1].start
     }
 
     /// Returns `false` after the last combination.
     pub(super) fn advance(&mut self) -> bool {
         self.next = 0;
         while let Some(last) = self.choices.last_mut() {
-            last.taken += 1;
-            if last.taken < last.branches {
+            last.start += 1;
+            if last.start < last.end {
                 return true;
             }
             self.choices.pop();

@@ -1,10 +1,9 @@
 //! Collects the strings of one body, and joins the pieces that it pushes to a builder.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::BTreeSet;
 
 use syn::{Expr, ExprMethodCall};
 
-use super::arguments::Runs;
 use super::scope::Scope;
 use super::text::{constructed_type, creates_table, is_sql_file, without_conversions};
 use crate::model::effects::{Doubt, Effects, Names, Statement};
@@ -15,29 +14,20 @@ use crate::tokens::{self, HOLE, after, split_name};
 
 #[derive(Default)]
 pub(super) struct Strings {
-    texts: Vec<Text>,
-    /// The possible values of each text that contains a choice.
-    variants: HashMap<usize, Vec<String>>,
+    pub(super) texts: Vec<Text>,
+    /// The possible values of each text. Empty unless it contains a choice.
+    variants: Vec<Vec<String>>,
     /// The texts that Diesel's `sql_query` may have taken.
     sql_queries: BTreeSet<usize>,
 }
 
 impl Strings {
     /// Adds the text of an expression, and returns its index.
-    pub(super) fn add(&mut self, expr: &Expr, value: String) -> usize {
+    pub(super) fn add(&mut self, expr: &Expr, value: String, variants: Vec<String>) -> usize {
         let appended = is_builder(expr).then(String::new);
         self.texts.push(Text { line: first_line(expr), value, appended, bound: Bound::default() });
+        self.variants.push(variants);
         self.texts.len() - 1
-    }
-
-    pub(super) fn len(&self) -> usize {
-        self.texts.len()
-    }
-
-    pub(super) fn set_variants(&mut self, at: usize, variants: Vec<String>) {
-        if !variants.is_empty() {
-            self.variants.insert(at, variants);
-        }
     }
 
     /// `first` is the index that a string in the argument has got. If there is none, the argument is a
@@ -80,7 +70,7 @@ impl Strings {
                 push(&mut self.texts[at], value.as_deref());
             }
             (_, Some(value)) => {
-                let at = self.add(piece, value);
+                let at = self.add(piece, value, Vec::new());
                 self.texts[at].appended = Some(String::new());
                 if let Some(variable) = scope.position(root_of(receiver)) {
                     scope.variables[variable].builds = Some(at);
@@ -90,15 +80,8 @@ impl Strings {
         }
     }
 
-    pub(super) fn add_statements(
-        mut self,
-        runs: Runs,
-        scope: &Scope,
-        schema: &Schema,
-        effects: &mut Effects,
-    ) {
-        runs.bind(&mut self.texts, scope, effects.outcome.as_ref());
-        for (at, mut text) in self.texts.into_iter().enumerate() {
+    pub(super) fn add_statements(self, scope: &Scope, schema: &Schema, effects: &mut Effects) {
+        for (mut text, variants) in self.texts.into_iter().zip(self.variants) {
             if is_sql_file(&text.value) {
                 let Some(content) = scope.sql_file(&text.value) else {
                     let doubts = vec![Doubt::Listed { what: format!("`{}` was not found", text.value) }];
@@ -115,12 +98,11 @@ impl Strings {
             if let Some(appended) = &mut text.appended {
                 appended.push_str(HOLE);
             }
-            let Some(variants) = self.variants.get(&at) else {
+            if variants.is_empty() {
                 sql::read(&text, schema, effects);
-                continue;
-            };
+            }
             for variant in variants {
-                sql::read(&Text { value: variant.clone(), ..text.clone() }, schema, effects);
+                sql::read(&Text { value: variant, ..text.clone() }, schema, effects);
             }
         }
     }

@@ -4,12 +4,11 @@
 
 use syn::Expr;
 
+use super::callees::Usage;
 use super::scope::{Scope, has_type};
 use super::strings::root_of;
-use crate::source::{
-    Function, Macros, Node, Searchable, called_name, called_path, last_word, name_of, words,
-};
-use crate::vocabulary::drivers::{self, begins_transaction};
+use crate::source::{Macros, Node, Searchable, called_name, called_path, last_word, name_of, words};
+use crate::vocabulary::drivers::begins_transaction;
 
 const SPAWNS: [&str; 3] = ["spawn", "spawn_blocking", "spawn_local"];
 
@@ -30,11 +29,11 @@ pub(super) fn is_spawn(name: &str) -> bool {
 
 impl Scope<'_> {
     /// Whether the expression starts a task whose handle is dropped or returned.
-    pub(super) fn detaches(&self, expr: &Expr, is_dropped: bool) -> bool {
+    pub(super) fn detaches(&self, expr: &Expr, usage: Usage) -> bool {
         let Some(path) = called_path(expr).map(words) else { return false };
         path.last().is_some_and(|name| SPAWNS.contains(&&**name))
             && self.functions_at(&path, None).is_empty()
-            && (is_dropped || has_type(&self.returned_types(), |name| name == "JoinHandle"))
+            && (usage == Usage::Consumed || has_type(&self.returned_types(), |name| name == "JoinHandle"))
     }
 
     pub(super) fn is_runtime_handle(&self, expr: &Expr) -> bool {
@@ -98,26 +97,15 @@ fn is_channel(list: &Expr) -> bool {
     matches!(last_word(&root.path).rsplit('_').next(), Some("rx" | "receiver"))
 }
 
-/// Whether the expression has a call of a driver that sends a statement.
-pub(super) fn sends_statement(expr: &Expr) -> bool {
-    has_call(expr, drivers::sends_statement)
-}
-
-/// Whether it has a call that is named like those with which drivers and ORMs run a statement.
-pub(super) fn may_run_statements(function: &Function) -> bool {
-    has_call(&function.body, |name| drivers::may_run_statement(name, function.is_async()))
-}
-
 /// Whether it commits a transaction that was begun outside it.
 pub(super) fn commits_outer_transaction(expr: &Expr) -> bool {
     has_call(expr, |name| name == "commit") && !has_call(expr, begins_transaction)
 }
 
-fn has_call(code: &impl Searchable, fits: impl Fn(&str) -> bool) -> bool {
-    code.any_node(
-        Macros::Parsed,
-        |node| matches!(node, Node::Expr(expr) if called_name(expr).is_some_and(|name| fits(&name_of(name)))),
-    )
+/// Whether the code calls a function or a method whose name fits.
+pub(super) fn has_call(code: &impl Searchable, fits: impl Fn(&str) -> bool) -> bool {
+    let is_fitting = |expr: &Expr| called_name(expr).is_some_and(|name| fits(&name_of(name)));
+    code.any_node(Macros::Parsed, |node| matches!(node, Node::Expr(expr) if is_fitting(expr)))
 }
 
 pub(super) fn is_closure_type(name: &str) -> bool {

@@ -3,7 +3,7 @@
 use proc_macro2::Span;
 use syn::punctuated::Punctuated;
 use syn::visit::{self, Visit};
-use syn::{Expr, ExprClosure, Token};
+use syn::{Expr, ExprClosure, Ident, Token};
 
 use super::borrows::{variable_of, variables_in};
 use super::connections::is_of_db_cache;
@@ -92,20 +92,22 @@ impl<'a> Walk<'a> {
         }
     }
 
-    fn add_call(&mut self, name: &str, at: Span, receiver: Option<&Expr>, arguments: &Arguments) {
-        self.sharing.add_call(name, receiver.into_iter().chain(arguments));
+    /// `calls` is the number of calls before the arguments.
+    fn add_call(&mut self, callee: &Ident, receiver: Option<&Expr>, arguments: &Arguments, calls: usize) {
+        let name = &*name_of(callee);
+        self.add_begin(name, receiver, arguments, calls);
+        // Most calls are of other crates.
         if self.index.has_name(name) {
+            self.sharing.add_call(name, receiver.into_iter().chain(arguments));
             let variables: Vec<_> = receiver.into_iter().chain(arguments).flat_map(variables_in).collect();
             if variables.iter().any(|variable| self.taken.contains(variable)) {
-                self.found.passed_to.add(name, at);
+                self.found.passed_to.add(name, callee.span());
             }
-            self.calls.push(Call { name: name.to_owned(), at, variables });
+            self.calls.push(Call { name: name.to_owned(), at: callee.span(), variables });
         }
-        for (position, argument) in arguments.iter().enumerate() {
+        for (position, argument) in (usize::from(receiver.is_some())..).zip(arguments) {
             if self.handles.is_lent(argument) {
-                self.found
-                    .handles_lent_to
-                    .insert((name.to_owned(), position + usize::from(receiver.is_some())));
+                self.found.handles_lent_to.insert((name.to_owned(), position));
                 self.found.runs_on_handle |= receiver.is_some_and(|query| runs_query(name, query));
             }
         }
@@ -128,7 +130,6 @@ impl<'a> Walk<'a> {
         }
     }
 
-    /// `calls` is the number of calls before the arguments.
     fn add_begin(&mut self, name: &str, receiver: Option<&Expr>, arguments: &Arguments, calls: usize) {
         // Diesel has `connection.build_transaction().run(|connection| ..)`.
         if let Some(closure) = arguments.iter().find_map(closure_in)
@@ -139,7 +140,7 @@ impl<'a> Walk<'a> {
             self.lend(closure.inputs.first().and_then(variable_of), calls);
             // With a `DbCache`, it is `db.transaction(connection, |connection, tx| ..)`.
             if let Some(variable) = closure.inputs.iter().nth(1).and_then(variable_of) {
-                self.begin_with_db_cache(variable);
+                self.found.of_db_cache = Some(DbCacheTransaction::Begun(variable));
             }
             return;
         }
@@ -151,14 +152,11 @@ impl<'a> Walk<'a> {
             // The drivers' own `begin` takes no argument.
             "begin" if receiver.is_some() && arguments.len() == 1 => {
                 self.found.begins = true;
-                self.begin_with_db_cache(self.declared.clone().unwrap_or_else(|| "tx".to_owned()));
+                let variable = self.declared.clone().unwrap_or_else(|| "tx".to_owned());
+                self.found.of_db_cache = Some(DbCacheTransaction::Begun(variable));
             }
             _ => self.found.begins |= opens_transaction(name),
         }
-    }
-
-    fn begin_with_db_cache(&mut self, variable: String) {
-        self.found.of_db_cache = Some(DbCacheTransaction::Begun(variable));
     }
 
     /// Records the calls from `start` on that got one of these variables, or one that wraps them.
@@ -267,10 +265,8 @@ impl Visit<'_> for Walk<'_> {
         self.visit_expr(&call.receiver);
         let calls = self.calls.len();
         call.args.iter().for_each(|argument| self.visit_expr(argument));
-        let name = name_of(&call.method);
-        self.sharing.add_method_call(&name, call);
-        self.add_begin(&name, Some(&call.receiver), &call.args, calls);
-        self.add_call(&name, call.method.span(), Some(&call.receiver), &call.args);
+        self.sharing.add_method_call(&name_of(&call.method), call);
+        self.add_call(&call.method, Some(&call.receiver), &call.args, calls);
     }
 
     fn visit_expr_call(&mut self, call: &syn::ExprCall) {
@@ -279,9 +275,7 @@ impl Visit<'_> for Walk<'_> {
         if let Expr::Path(callee) = &*call.func
             && let Some(last) = callee.path.segments.last()
         {
-            let name = name_of(&last.ident);
-            self.add_begin(&name, None, &call.args, calls);
-            self.add_call(&name, last.ident.span(), None, &call.args);
+            self.add_call(&last.ident, None, &call.args, calls);
         }
     }
 

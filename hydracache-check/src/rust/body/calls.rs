@@ -7,7 +7,6 @@ use syn::visit::{self, Visit};
 use syn::{Expr, ExprCall, ExprMethodCall, Ident};
 
 use super::handed_on::is_wrapper;
-use super::steps::ForeignCall;
 use super::{Body, MESSAGES};
 use crate::model::completion::Step;
 use crate::model::effects::Invalidation;
@@ -30,18 +29,15 @@ impl Body<'_> {
         if callees.is_empty() {
             return;
         }
-        let values: Vec<_> = arguments
-            .iter()
-            .map(|argument| {
-                self.scope.value_of(argument).or_else(|| self.scope.returned_after_call(argument))
-            })
-            .collect();
+        let held =
+            |argument| self.scope.value_of(argument).or_else(|| self.scope.returned_after_call(argument));
+        let values: Vec<_> = arguments.iter().copied().map(held).collect();
         let pools: BTreeSet<_> =
             (0..arguments.len()).filter(|&at| self.scope.is_pool(arguments[at])).collect();
         for &callee in callees {
             self.effects.calls.entry(callee).or_default().push(values.clone());
             self.effects.pools.entry(callee).or_insert_with(|| pools.clone()).retain(|at| pools.contains(at));
-            let is_future = self.scope.index.function(callee).is_async() && !matches!(usage, Usage::Awaited);
+            let is_future = self.scope.index.function(callee).is_async() && usage != Usage::Awaited;
             match self.tracking {
                 Tracking::Untracked => drop(self.effects.untracked.insert(callee)),
                 Tracking::Direct if !is_future => {}
@@ -61,16 +57,9 @@ impl Body<'_> {
         usage: Usage,
         pending: usize,
     ) {
-        let wraps_query = self.pending_queries > pending && matches!(usage, Usage::Awaited);
         let name = name_of(at);
         if callees.is_empty() {
-            let has_closure = matches!(arguments.last().copied().map(ungrouped), Some(Expr::Closure(_)));
-            let is_awaited = matches!(usage, Usage::Awaited);
-            self.add_foreign_step(
-                &name,
-                at,
-                ForeignCall { arguments: arguments.len(), has_closure, is_awaited, wraps_query },
-            );
+            self.add_foreign_step(at, arguments, usage, pending);
             self.add_signs_of_arguments(&name, arguments);
             return;
         }
@@ -79,6 +68,7 @@ impl Body<'_> {
         {
             self.effects.only_callees.insert(at.span().start(), *callee);
         }
+        let wraps_query = self.wraps_query(usage, pending);
         let completion = &mut self.effects.completion;
         completion.transaction.lent_to.resolve(&name, at.span(), callees);
         completion.transaction.passed_to.resolve(&name, at.span(), callees);
@@ -166,7 +156,7 @@ impl Body<'_> {
 
         let inside = self.scope.tracking_in(&path).unwrap_or(self.tracking);
         let outside = mem::replace(&mut self.tracking, inside);
-        let before = self.strings.len();
+        let before = self.strings.texts.len();
         let pending = self.pending_queries;
         let visit = if is_wrapper(name) { Self::visit_expr } else { Self::visit_handed_on };
         call.args.iter().for_each(|argument| visit(self, argument));
@@ -185,12 +175,12 @@ impl Body<'_> {
         self.has_begun |= begins_transaction(&name);
         let callees = self.scope.callees_of(call, usage);
         let runs_argument = drivers::runs_argument(&name) && !matches!(callees, Callees::Known(_));
-        let callees = self.add_method_call(call, &name, callees, usage);
+        let callees = self.add_method_call(call, callees, usage);
 
         let outside = self.tracking;
         if callees.is_empty() && is_spawn(&name) && outside != Tracking::Untracked {
             // A group of tasks collects results, but a task on a runtime's handle often only warms the cache.
-            let may_be_detached = !matches!(usage, Usage::Awaited)
+            let may_be_detached = usage != Usage::Awaited
                 && self.scope.is_runtime_handle(&call.receiver)
                 && !self.closures.is_awaited(call, &self.scope);
             self.effects.signs.spawns_value |= may_be_detached;
@@ -217,13 +207,8 @@ impl Body<'_> {
     }
 
     /// Returns the program's functions that the call may mean.
-    fn add_method_call(
-        &mut self,
-        call: &ExprMethodCall,
-        name: &str,
-        callees: Callees,
-        usage: Usage,
-    ) -> Vec<FunctionId> {
+    fn add_method_call(&mut self, call: &ExprMethodCall, callees: Callees, usage: Usage) -> Vec<FunctionId> {
+        let name = &*name_of(&call.method);
         let handles = self.scope.handles_of(&call.receiver);
         match callees {
             _ if !handles.is_empty() => {
@@ -238,11 +223,9 @@ impl Body<'_> {
             Callees::Ambiguous(callees) => {
                 self.effects.ambiguous.insert((name.to_owned(), call.args.len() + 1));
                 // Without `.await`, such a call is rather that of a collection or a row.
-                let is_awaited = matches!(usage, Usage::Awaited);
                 let index = self.scope.index;
-                self.effects
-                    .possible_callees
-                    .extend(callees.iter().filter(|&&id| is_awaited || !index.function(id).is_async()));
+                let fits = |id: &FunctionId| usage == Usage::Awaited || !index.function(*id).is_async();
+                self.effects.possible_callees.extend(callees.iter().copied().filter(fits));
                 callees
             }
             Callees::Foreign => {

@@ -9,16 +9,17 @@ use super::Body;
 use crate::model::completion::{Connection, Task};
 use crate::rust::callees::Usage;
 use crate::rust::closures::Fate;
-use crate::rust::tasks::{commits_outer_transaction, is_worker_loop, may_be_worker_loop, sends_statement};
+use crate::rust::tasks::{commits_outer_transaction, has_call, is_worker_loop, may_be_worker_loop};
+use crate::vocabulary::drivers;
 
 impl Body<'_> {
     pub(super) fn visit_used(&mut self, expr: &Expr, usage: Usage) {
         // A loop inside a transaction changes nothing before the commit.
         let is_in_transaction =
             self.has_begun || self.effects.completion.transaction.takes == Connection::Transaction;
-        let is_awaited = matches!(usage, Usage::Awaited);
+        let is_awaited = usage == Usage::Awaited;
         let fate = if is_awaited { Fate::Finishes } else { self.closures.fate_of(expr, &self.scope) };
-        if self.scope.detaches(expr, matches!(usage, Usage::Consumed)) || fate == Fate::Outlives {
+        if self.scope.detaches(expr, usage) || fate == Fate::Outlives {
             self.visit_task(expr);
         } else if !is_in_transaction && is_worker_loop(expr) {
             self.visit_task(expr);
@@ -52,7 +53,7 @@ impl Body<'_> {
             lines: span.start().line..=span.end().line,
             callees: self.effects.callees.clone(),
             has_invalidation: self.effects.invalidations.len() > invalidations,
-            sends_statement: sends_statement(expr),
+            sends_statement: has_call(expr, drivers::sends_statement),
             commits: commits_outer_transaction(expr),
             is_left_to_caller: false,
         };

@@ -102,7 +102,8 @@ impl<'a> Body<'a> {
     }
 
     fn into_effects(mut self, schema: &Schema) -> Effects {
-        self.strings.add_statements(self.runs, &self.scope, schema, &mut self.effects);
+        self.runs.bind(&mut self.strings.texts, &self.scope, self.effects.outcome.as_ref());
+        self.strings.add_statements(&self.scope, schema, &mut self.effects);
         self.effects
     }
 
@@ -110,9 +111,7 @@ impl<'a> Body<'a> {
     fn add_string(&mut self, expr: &Expr) -> Option<usize> {
         let text = self.scope.text_of(expr)?;
         self.visit_holes(expr);
-        let at = self.strings.add(expr, text);
-        self.strings.set_variants(at, self.scope.variants_of(expr));
-        Some(at)
+        Some(self.strings.add(expr, text, self.scope.variants_of(expr)))
     }
 
     /// Visits the parts of an expression that are not in its text.
@@ -243,7 +242,8 @@ impl<'a> Body<'a> {
     }
 
     fn visit_binding(&mut self, pattern: &Pat, value: &Expr) {
-        if self.scope.detaches(value, matches!(pattern, Pat::Wild(_))) {
+        let usage = if matches!(pattern, Pat::Wild(_)) { Usage::Consumed } else { Usage::Other };
+        if self.scope.detaches(value, usage) {
             return self.visit_task(value);
         }
         let mut builds = self.add_string(value);

@@ -1,33 +1,41 @@
 //! Records the order of a body's queries, commits and waits.
 
-use proc_macro2::Ident;
+use syn::{Expr, Ident};
 
 use super::Body;
 use crate::model::completion::Step;
+use crate::rust::callees::Usage;
 use crate::rust::tasks::Tracking;
-use crate::source::line_of;
+use crate::source::{line_of, name_of, ungrouped};
 use crate::vocabulary::drivers;
 
 impl Body<'_> {
     /// For a call of another crate's function or method.
-    pub(super) fn add_foreign_step(&mut self, name: &str, at: &Ident, call: ForeignCall) {
-        let is_query =
-            drivers::waits_for_database(name) && (call.is_awaited || !drivers::makes_statement(name));
-        if is_query && (!call.is_awaited || self.tracking != Tracking::Direct) {
-            self.pending_queries += 1;
-        }
-        let step = if name == "commit" || (call.has_closure && drivers::begins_transaction(name)) {
+    pub(super) fn add_foreign_step(&mut self, at: &Ident, arguments: &[&Expr], usage: Usage, pending: usize) {
+        let name = name_of(at);
+        let is_awaited = usage == Usage::Awaited;
+        let is_query = drivers::waits_for_database(&name) && (is_awaited || !drivers::makes_statement(&name));
+        let runs_transaction = ends_with_closure(arguments) && drivers::begins_transaction(&name);
+        let step = if name == "commit" || runs_transaction {
             Step::Commit
-        } else if drivers::opens_transaction(name) {
+        } else if drivers::opens_transaction(&name) {
             Step::Begin
-        } else if is_query || call.wraps_query {
+        } else if is_query || self.wraps_query(usage, pending) {
             Step::Query { line: line_of(at.span()) }
-        } else if blocks(name, call.arguments) || (call.is_awaited && !is_brief(name, call)) {
-            Step::Wait(name.to_owned())
+        } else if blocks(&name, arguments.len()) || (is_awaited && !is_brief(&name, arguments)) {
+            Step::Wait(name)
         } else {
             return;
         };
         self.effects.completion.steps.push(step);
+        if is_query && (!is_awaited || self.tracking != Tracking::Direct) {
+            self.pending_queries += 1;
+        }
+    }
+
+    /// Whether a call runs a query in its receiver or an argument, as `db.call(|db| db.execute(..))` does.
+    pub(super) fn wraps_query(&self, usage: Usage, pending: usize) -> bool {
+        self.pending_queries > pending && usage == Usage::Awaited
     }
 
     pub(super) fn in_loop(&mut self, visit: impl FnOnce(&mut Self)) {
@@ -38,43 +46,35 @@ impl Body<'_> {
     }
 }
 
-#[derive(Clone, Copy)]
-pub(super) struct ForeignCall {
-    pub(super) arguments: usize,
-    pub(super) has_closure: bool,
-    pub(super) is_awaited: bool,
-    /// Its receiver or an argument has a query, as in `db.call(|db| db.execute(..))`.
-    pub(super) wraps_query: bool,
+fn ends_with_closure(arguments: &[&Expr]) -> bool {
+    matches!(arguments.last().copied().map(ungrouped), Some(Expr::Closure(_)))
 }
 
 /// Whether it waits for a timer, a channel, a thread, a process or an HTTP request, even without `.await`.
 fn blocks(name: &str, arguments: usize) -> bool {
-    matches!(
-        (name, arguments),
-        ("sleep" | "recv_timeout", 1)
-            | (
-                "blocking_recv" | "call" | "join" | "output" | "recv" | "send" | "wait" | "wait_with_output",
-                0
-            )
-    )
+    match name {
+        "sleep" | "recv_timeout" => arguments == 1,
+        "blocking_recv" | "call" | "join" | "output" | "recv" | "send" | "wait" | "wait_with_output" => {
+            arguments == 0
+        }
+        _ => false,
+    }
 }
 
 /// Locks, the cache's own methods, and the combinators that only wait for the calls inside them.
-fn is_brief(name: &str, call: ForeignCall) -> bool {
+fn is_brief(name: &str, arguments: &[&Expr]) -> bool {
     match name {
         // That of a pool takes no URL.
-        "get" => return call.arguments == 0,
+        "get" => return arguments.is_empty(),
         // The closure may call a helper with queries.
-        "block" | "spawn_blocking" => return call.has_closure,
+        "block" | "spawn_blocking" => return ends_with_closure(arguments),
         _ => {}
     }
     drivers::manages_connection(name)
         || name.starts_with("invalidate")
         || matches!(name, "lock" | "read" | "write" | "yield_now" | "put" | "remove" | "flush" | "drain")
-        || matches!(
-            name,
-            "boxed" | "instrument" | "pin" | "timeout" | "tracked" | "untracked" | "map_err" | "map_ok"
-        )
-        || matches!(name, "join" | "join_all" | "try_join" | "try_join_all" | "run")
-        || matches!(name, "collect" | "next" | "try_collect" | "try_next" | "scope" | "and_then" | "map")
+        || matches!(name, "boxed" | "instrument" | "pin" | "timeout" | "tracked" | "untracked")
+        || matches!(name, "join" | "join_all" | "try_join" | "try_join_all" | "run" | "scope")
+        || matches!(name, "collect" | "next" | "try_collect" | "try_next")
+        || matches!(name, "and_then" | "map" | "map_err" | "map_ok")
 }

@@ -74,10 +74,6 @@ impl<'a> Sharing<'a> {
 
     /// The arguments begin with the receiver.
     pub(super) fn add_call<'e>(&mut self, name: &str, arguments: impl Iterator<Item = &'e Expr>) {
-        // Most calls are of other crates.
-        if !self.scope.index.has_name(name) {
-            return;
-        }
         for (position, argument) in arguments.enumerate() {
             if let Some(parameter) = self.parameter_in(argument) {
                 self.found.lends.insert((parameter, name.to_owned(), position));
@@ -95,21 +91,18 @@ impl<'a> Sharing<'a> {
             }
         }
         let Some(first) = call.args.first() else { return };
-        match (name, call.args.len()) {
+        let has_one = call.args.len() == 1;
+        let executes_argument = name == "execute" && has_one && (self.is_query(first) || is_statement(first));
+        if has_one && drivers::runs_sqlx_query(name) && self.is_query(&call.receiver) {
             // `query(..).execute(db)`
-            (_, 1) if drivers::runs_sqlx_query(name) && self.is_query(&call.receiver) => {
-                self.add_query(name, first, None);
-            }
-            (_, count) if drivers::runs_on_receiver(name, count) => {
-                self.add_query(name, &call.receiver, None);
-            }
-            ("execute", 1) if self.is_query(first) || is_statement(first) => {
-                self.add_query(name, &call.receiver, None);
-            }
+            self.add_query(name, first, None);
+        } else if drivers::runs_on_receiver(name, call.args.len()) || executes_argument {
+            self.add_query(name, &call.receiver, None);
+        } else if has_one
+            && (name.starts_with("exec") || matches!(name, "delete" | "insert" | "save" | "update"))
+        {
             // SeaORM's `user.insert(db)` looks like `files.insert(name)`.
-            ("delete" | "insert" | "save" | "update", 1) => self.add_query(name, first, Some(call)),
-            (_, 1) if name.starts_with("exec") => self.add_query(name, first, Some(call)),
-            _ => {}
+            self.add_query(name, first, Some(call));
         }
     }
 
