@@ -5,11 +5,9 @@ use std::mem;
 use syn::visit_mut::{self, VisitMut};
 use syn::{Attribute, Block, Expr, Ident, ImplItem, Item, Signature, Stmt, TraitItem, Type, Visibility};
 
-use super::module_tree::Place;
-use super::syntax::visible_in;
 use super::{
     Function, FunctionKind, ItemPath, Module, ModuleId, Source, cfg, last_word, line_of, macro_contents,
-    name_of, strings_in, words,
+    name_of, names, strings_in, words,
 };
 
 /// The `impl` block or the trait around a function.
@@ -58,20 +56,27 @@ impl Definition {
     }
 }
 
-impl Source {
-    pub(super) fn add_file(&mut self, place: Place, syntax: syn::File) {
-        let mut module = Module {
-            path: place.module,
-            file: self.files.len(),
-            visible_in: place.visible_in,
-            ..Module::default()
-        };
-        module.scope.globs.extend(place.same_as);
-        self.files.push(place.file);
-        self.add_module(module, syntax.items);
+impl Module {
+    /// The module that a `mod` item in this one declares.
+    pub(super) fn child(&self, item: &syn::ItemMod) -> Self {
+        let path = names::child(&self.path, &name_of(&item.ident));
+        Self { path, file: self.file, visible_in: self.reach_of(&item.vis), ..Self::default() }
     }
 
-    fn add_module(&mut self, module: Module, items: Vec<Item>) -> ModuleId {
+    /// The module within which code can refer to an item of this one. Empty if all code can.
+    fn reach_of(&self, visibility: &Visibility) -> ItemPath {
+        let length = match visibility {
+            Visibility::Public(_) => 0,
+            Visibility::Restricted(to) if to.path.is_ident("super") => self.path.len() - 1,
+            Visibility::Restricted(to) if words(&to.path)[0] == "crate" => to.path.segments.len(),
+            _ => self.path.len(),
+        };
+        self.path.iter().take(length.max(self.visible_in.len())).cloned().collect()
+    }
+}
+
+impl Source {
+    pub(super) fn add_module(&mut self, module: Module, items: Vec<Item>) -> ModuleId {
         let id = self.modules.len();
         if module.outer.is_none() {
             self.modules_by_path.entry(module.path.clone()).or_default().push(id);
@@ -92,33 +97,23 @@ impl Source {
         let free = Owner::default();
         match item {
             Item::Fn(item) => {
-                self.define(
-                    module,
-                    &free,
-                    Definition::function(item.attrs, Some(item.vis), item.sig, *item.block),
-                );
+                let function = Definition::function(item.attrs, Some(item.vis), item.sig, *item.block);
+                self.define(module, &free, function);
             }
             Item::Const(item) => self.define(module, &free, Definition::constant(item.ident, [*item.expr])),
             Item::Static(item) => self.define(module, &free, Definition::constant(item.ident, [*item.expr])),
-            Item::Mod(item) => self.add_inline_module(module, item),
+            Item::Mod(item) => {
+                let child = self.modules[module].child(&item);
+                if let Some((_, items)) = item.content {
+                    self.add_module(child, items);
+                }
+            }
             Item::Impl(block) => self.add_impl(module, block),
             Item::Trait(block) => self.add_trait(module, block),
             Item::Macro(item) => self.add_macro(module, item),
             Item::Use(_) => {}
             other => self.modules[module].items.push(other),
         }
-    }
-
-    fn add_inline_module(&mut self, parent: ModuleId, item: syn::ItemMod) {
-        let Some((_, items)) = item.content else { return };
-        let parent = &self.modules[parent];
-        let module = Module {
-            path: [parent.path.clone(), vec![name_of(&item.ident)]].concat(),
-            file: parent.file,
-            visible_in: visible_in(&item.vis, &parent.path, &parent.visible_in),
-            ..Module::default()
-        };
-        self.add_module(module, items);
     }
 
     fn add_impl(&mut self, module: ModuleId, mut block: syn::ItemImpl) {
@@ -133,11 +128,8 @@ impl Source {
             match item {
                 ImplItem::Fn(item) => {
                     let visibility = owner.trait_path.is_empty().then_some(item.vis);
-                    self.define(
-                        module,
-                        &owner,
-                        Definition::function(item.attrs, visibility, item.sig, item.block),
-                    );
+                    let function = Definition::function(item.attrs, visibility, item.sig, item.block);
+                    self.define(module, &owner, function);
                 }
                 ImplItem::Const(item) => {
                     self.define(module, &owner, Definition::constant(item.ident, [item.expr]));
@@ -149,18 +141,13 @@ impl Source {
     }
 
     fn add_trait(&mut self, module: ModuleId, mut block: syn::ItemTrait) {
-        let name = Some(name_of(&block.ident));
+        let async_trait = block.attrs.iter().filter(|own| last_word(own.path()) == "async_trait");
         let owner = Owner {
+            name: Some(name_of(&block.ident)),
+            self_type: None,
             trait_path: vec![name_of(&block.ident)],
-            name,
             generics: block.generics.clone(),
-            attributes: block
-                .attrs
-                .iter()
-                .filter(|own| last_word(own.path()) == "async_trait")
-                .cloned()
-                .collect(),
-            ..Owner::default()
+            attributes: async_trait.cloned().collect(),
         };
         for item in mem::take(&mut block.items) {
             match item {
@@ -203,7 +190,7 @@ impl Source {
         let file = parent.file;
         let path: ItemPath = parent.path.iter().chain(&owner.name).chain([&name]).cloned().collect();
         let visible_in = match &definition.visibility {
-            Some(visibility) => visible_in(visibility, &parent.path, &parent.visible_in),
+            Some(visibility) => parent.reach_of(visibility),
             None => parent.visible_in.clone(),
         };
         // A nested function runs only if it is called, so its statements are not those of this body.

@@ -7,7 +7,7 @@ use std::{env, fs, io};
 use cargo_metadata::Package;
 use walkdir::{DirEntry, WalkDir};
 
-use super::packages::{self, Outsider};
+use super::packages;
 use super::{File, Manifests, Unreadable, canonical};
 
 /// Next to a `Cargo.toml`, these are not part of the program.
@@ -58,8 +58,8 @@ impl Layout {
         let root = canonical(workspace.workspace_root.as_ref());
         let mut layout = Self { root: root.clone(), ..Self::default() };
         layout.add_crates(&workspace.packages);
-        for outsider in packages::outsiders(&workspace) {
-            layout.add_outsider(outsider);
+        for (directory, package) in packages::outsiders(&workspace) {
+            layout.add_outsider(&directory, package);
         }
         for member in layout.packages.clone() {
             layout.walk(&member, |directory| !is_package(directory));
@@ -128,7 +128,7 @@ impl Layout {
         !is_root && file.ancestors().any(|directory| self.packages.contains(directory))
     }
 
-    fn add_outsider(&mut self, Outsider { directory, package }: Outsider) {
+    fn add_outsider(&mut self, directory: &Path, package: Result<Package, String>) {
         match package {
             Ok(package) => self.add_crates(&[package]),
             Err(error) => self.unreadable.push(Unreadable {

@@ -5,40 +5,24 @@
 //! the compiler cannot have read it either. It is a template or a draft.
 
 use std::collections::{HashMap, HashSet};
-use std::ops::Range;
 use std::path::{Path, PathBuf};
 
-use proc_macro2::LineColumn;
-
 use super::search::{Macros, Node, Searchable};
-use super::syntax::visible_in;
 use super::{
-    File, FileId, ItemPath, Layout, Unreadable, canonical, cfg, last_word, line_of, name_of, read_text,
+    File, ItemPath, Layout, Module, Unreadable, canonical, cfg, last_word, line_of, name_of, read_text,
 };
 
 #[derive(Default)]
 pub(super) struct Parsed {
-    /// One for each element of `syntax`.
-    pub(super) places: Vec<Place>,
-    pub(super) syntax: Vec<syn::File>,
+    pub(super) files: Vec<File>,
+    /// The module of each file, which has no items yet, and its syntax.
+    pub(super) modules: Vec<(Module, syn::File)>,
     pub(super) unreadable: Vec<Unreadable>,
-    /// The file and the text of each macro call that was expanded.
-    pub(super) expanded: Vec<(FileId, Range<LineColumn>)>,
-}
-
-/// Where a file is in the program.
-pub(super) struct Place {
-    pub(super) file: File,
-    pub(super) module: ItemPath,
-    pub(super) visible_in: ItemPath,
-    /// The module that already has this file's items, if two `mod` items declare it.
-    pub(super) same_as: Option<ItemPath>,
 }
 
 /// A module that may declare others.
 struct Parent {
-    module: ItemPath,
-    visible_in: ItemPath,
+    module: Module,
     /// Where the files of its modules are.
     directory: PathBuf,
     is_test: bool,
@@ -85,7 +69,7 @@ pub(super) fn parse(layout: &Layout) -> Parsed {
     for (file, failure) in loose {
         // A `mod` with a `#[path]` may have declared it since.
         let is_declared = reader.declared.contains(&file.path);
-        if is_declared || is_named_by_macro(&file.path, &reader.parsed.syntax) {
+        if is_declared || is_named_by_macro(&file.path, &reader.parsed) {
             reader.parsed.unreadable.push(failure);
         }
     }
@@ -102,8 +86,9 @@ impl Reader<'_> {
     fn read_undeclared(&mut self, file: &File) {
         let is_crate = self.is_crate(&file.path);
         let directory = if is_crate { directory_of(&file.path) } else { directory_of_modules(&file.path) };
-        let module = if is_crate { vec![self.name_crate(&file.path)] } else { self.module_of(&directory) };
-        self.read(file.clone(), Parent { module, visible_in: Vec::new(), directory, is_test: false });
+        let path = if is_crate { vec![self.name_crate(&file.path)] } else { self.module_of(&directory) };
+        let module = Module { path, ..Module::default() };
+        self.read(file.clone(), Parent { module, directory, is_test: false });
     }
 
     fn name_crate(&mut self, root: &Path) -> String {
@@ -131,9 +116,10 @@ impl Reader<'_> {
     }
 
     fn read(&mut self, file: File, mut parent: Parent) {
+        // If two `mod` items declare the file, the first one's module has its items.
         let same_as = self.modules.get(&file.path).cloned();
-        self.modules.entry(file.path.clone()).or_insert_with(|| parent.module.clone());
-        self.modules.entry(parent.directory.clone()).or_insert_with(|| parent.module.clone());
+        self.modules.entry(file.path.clone()).or_insert_with(|| parent.module.path.clone());
+        self.modules.entry(parent.directory.clone()).or_insert_with(|| parent.module.path.clone());
         let syntax = if same_as.is_some() { Ok(syn::parse_quote!()) } else { parse_file(&file) };
         let mut syntax = match syntax {
             Ok(syntax) => syntax,
@@ -143,13 +129,9 @@ impl Reader<'_> {
         self.read_modules(&syntax.items, &parent, &directory_of(&file.path));
         if !parent.is_test {
             cfg::remove_excluded(&mut syntax);
-            self.parsed.places.push(Place {
-                file,
-                module: parent.module,
-                visible_in: parent.visible_in,
-                same_as,
-            });
-            self.parsed.syntax.push(syntax);
+            parent.module.scope.globs.extend(same_as);
+            self.parsed.modules.push((Module { file: self.parsed.files.len(), ..parent.module }, syntax));
+            self.parsed.files.push(file);
         }
     }
 
@@ -157,12 +139,10 @@ impl Reader<'_> {
     fn read_modules(&mut self, items: &[syn::Item], parent: &Parent, base: &Path) {
         for item in items {
             let syn::Item::Mod(declared) = item else { continue };
-            let name = name_of(&declared.ident);
             let custom = path_attribute(&declared.attrs).map(|path| canonical(&base.join(path)));
             let mut child = Parent {
-                directory: custom.clone().unwrap_or_else(|| parent.directory.join(&name)),
-                module: [parent.module.clone(), vec![name]].concat(),
-                visible_in: visible_in(&declared.vis, &parent.module, &parent.visible_in),
+                directory: custom.clone().unwrap_or_else(|| parent.directory.join(name_of(&declared.ident))),
+                module: parent.module.child(declared),
                 is_test: parent.is_test || cfg::is_excluded(&declared.attrs),
             };
             if let Some((_, items)) = &declared.content {
@@ -197,7 +177,7 @@ fn parse_file(file: &File) -> Result<syn::File, Unreadable> {
 }
 
 /// Whether an `include!` has the file's name, or another macro has a `mod` with it.
-fn is_named_by_macro(file: &Path, program: &[syn::File]) -> bool {
+fn is_named_by_macro(file: &Path, program: &Parsed) -> bool {
     let name = stem(&directory_of_modules(file));
     let names_it = |node: Node| {
         let Node::Macro(call) = node else { return false };
@@ -205,7 +185,7 @@ fn is_named_by_macro(file: &Path, program: &[syn::File]) -> bool {
         let includes = last_word(&call.path) == "include" && text.contains(&format!("{name}.rs"));
         includes || text.contains(&format!("mod {name}"))
     };
-    program.iter().any(|syntax| syntax.any_node(Macros::Skipped, names_it))
+    program.modules.iter().any(|(_, syntax)| syntax.any_node(Macros::Skipped, names_it))
 }
 
 fn path_attribute(attributes: &[syn::Attribute]) -> Option<String> {

@@ -34,10 +34,8 @@ pub(crate) fn literal_tags(options: &[Vec<TokenTree>]) -> Option<Vec<String>> {
             TokenTree::Group(body) if is_loop(option) => tags.extend(literal_tags(&elements(body.stream()))?),
             _ => {
                 let list = list_in(option).filter(|_| is_named(option, "tags"))?.stream();
-                if !elements(list.clone())
-                    .iter()
-                    .all(|element| matches!(element[..], [TokenTree::Literal(_)]))
-                {
+                let is_literal = |element: &Vec<_>| matches!(element[..], [TokenTree::Literal(_)]);
+                if !elements(list.clone()).iter().all(is_literal) {
                     return None;
                 }
                 tags.extend(strings_in(list).iter().map(syn::LitStr::value));

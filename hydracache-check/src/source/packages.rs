@@ -7,19 +7,14 @@ use cargo_metadata::{DependencyKind, Metadata, MetadataCommand, Package, Target}
 
 use super::canonical;
 
-/// A package that the program depends on, but that is not a member of its workspace.
-pub(super) struct Outsider {
-    pub(super) directory: PathBuf,
-    pub(super) package: Result<Package, String>,
-}
-
 /// Without dependencies, because resolving them may need the network.
 pub(super) fn workspace_of(package: &Path) -> cargo_metadata::Result<Metadata> {
     MetadataCommand::new().current_dir(package).no_deps().other_options(["--offline".to_owned()]).exec()
 }
 
 /// The path dependencies of the members, and theirs. Their writes run in the program like those of a member.
-pub(super) fn outsiders(workspace: &Metadata) -> Vec<Outsider> {
+/// Each has its directory, and its package or Cargo's error.
+pub(super) fn outsiders(workspace: &Metadata) -> Vec<(PathBuf, Result<Package, String>)> {
     let mut seen: HashSet<_> = workspace.packages.iter().map(directory_of).collect();
     let mut waiting: Vec<_> = workspace.packages.iter().flat_map(path_dependencies).collect();
     let mut found = Vec::new();
@@ -35,7 +30,7 @@ pub(super) fn outsiders(workspace: &Metadata) -> Vec<Outsider> {
             }
             waiting.extend(path_dependencies(package));
         }
-        found.push(Outsider { directory, package });
+        found.push((directory, package));
     }
     found
 }

@@ -5,8 +5,7 @@ use std::collections::HashMap;
 use syn::visit::{self, Visit};
 
 use super::rules::{self, Rule};
-use crate::source::module_tree::Parsed;
-use crate::source::{FileId, line_of, name_of, words};
+use crate::source::{FileId, Module, line_of, name_of, words};
 
 #[derive(Default)]
 pub(super) struct Definitions {
@@ -31,11 +30,11 @@ enum Reach {
 }
 
 impl Definitions {
-    pub(super) fn of(parsed: &Parsed) -> Self {
+    pub(super) fn of(modules: &[(Module, syn::File)]) -> Self {
         let mut definitions = Self::default();
-        for (file, (place, syntax)) in parsed.places.iter().zip(&parsed.syntax).enumerate() {
-            definitions.crates.push(place.module[0].clone());
-            Collector { definitions: &mut definitions, file, reach: Reach::Crate }.visit_file(syntax);
+        for (Module { path, file, .. }, syntax) in modules {
+            definitions.crates.push(path[0].clone());
+            Collector { definitions: &mut definitions, file: *file, reach: Reach::Crate }.visit_file(syntax);
         }
         definitions
     }

@@ -64,14 +64,12 @@ fn repeat<'a>(repetition: &'a Repetition, input: ParseStream<'_>) -> Option<Bind
     if rounds.is_empty() && repetition.operator == '+' {
         return None;
     }
-    let names = variables(&repetition.pieces).into_iter();
-    Some(
-        names
-            .map(|name| {
-                (name, Binding::Rounds(rounds.iter_mut().filter_map(|round| round.remove(name)).collect()))
-            })
-            .collect(),
-    )
+    let mut bindings = Bindings::new();
+    for name in variables(&repetition.pieces) {
+        let of_name = rounds.iter_mut().filter_map(|round| round.remove(name));
+        bindings.insert(name, Binding::Rounds(of_name.collect()));
+    }
+    Some(bindings)
 }
 
 /// The tokens of the next fragment.

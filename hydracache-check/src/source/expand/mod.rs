@@ -18,24 +18,26 @@ use syn::{Block, Expr, ImplItem, Item, Stmt, TraitItem};
 
 use self::definitions::Definitions;
 use self::transcription::Transcriber;
-use super::module_tree::Parsed;
-use super::{FileId, cfg};
+use super::{FileId, Module, cfg};
 
 const MAX_DEPTH: usize = 32;
 /// How many tokens one call may produce, including the calls inside it.
 const MAX_TOKENS: usize = 100_000;
 
-pub(super) fn expand(parsed: &mut Parsed) {
-    let definitions = Definitions::of(parsed);
+/// Returns the file and the text of each call that it has expanded.
+pub(super) fn expand(modules: &mut [(Module, syn::File)]) -> Vec<(FileId, Range<LineColumn>)> {
+    let definitions = Definitions::of(modules);
     if definitions.is_empty() {
-        return;
+        return Vec::new();
     }
-    for (file, syntax) in parsed.syntax.iter_mut().enumerate() {
-        let mut expander =
-            Expander { definitions: &definitions, file, depth: 0, budget: 0, expanded: &mut parsed.expanded };
-        expander.splice(&mut syntax.items);
+    let mut expander =
+        Expander { definitions: &definitions, file: 0, depth: 0, budget: 0, expanded: Vec::new() };
+    for (module, syntax) in modules {
+        expander.file = module.file;
+        expander.splice(&mut syntax.items, Expander::visit_item_mut);
         cfg::remove_excluded(syntax);
     }
+    expander.expanded
 }
 
 struct Expander<'a> {
@@ -44,17 +46,18 @@ struct Expander<'a> {
     depth: usize,
     /// The tokens that the outermost call has left.
     budget: usize,
-    expanded: &'a mut Vec<(FileId, Range<LineColumn>)>,
+    expanded: Vec<(FileId, Range<LineColumn>)>,
 }
 
 impl Expander<'_> {
-    fn splice<T: Node>(&mut self, nodes: &mut Vec<T>) {
+    /// Replaces the calls among the nodes, and visits the others.
+    fn splice<T: Node>(&mut self, nodes: &mut Vec<T>, visit: fn(&mut Self, &mut T)) {
         for mut node in mem::take(nodes) {
-            match node.as_call().and_then(|call| self.code_of(call)) {
-                Some(code) => nodes.extend::<Vec<T>>(code),
+            match node.as_call().and_then(|call| self.code_of(call, visit)) {
+                Some(code) => nodes.extend(code),
                 None => {
                     if node.as_call().is_none() {
-                        node.visit(self);
+                        visit(self, &mut node);
                     }
                     nodes.push(node);
                 }
@@ -62,17 +65,16 @@ impl Expander<'_> {
         }
     }
 
-    fn code_of<T: Node>(&mut self, call: &syn::Macro) -> Option<Vec<T>> {
+    fn code_of<T: Node>(&mut self, call: &syn::Macro, visit: fn(&mut Self, &mut T)) -> Option<Vec<T>> {
         match self.depth {
             0 => self.budget = MAX_TOKENS,
             MAX_DEPTH => return None,
             _ => {}
         }
         let definition = self.definitions.called_by(call, self.file)?;
-        let (rule, bindings) = definition
-            .rules
-            .iter()
-            .find_map(|rule| Some((rule, matching::bind(&rule.pattern, call.tokens.clone())?)))?;
+        let mut rules = definition.rules.iter();
+        let (rule, bindings) =
+            rules.find_map(|rule| Some((rule, matching::bind(&rule.pattern, call.tokens.clone())?)))?;
         let mut transcriber = Transcriber {
             span: call.bang_token.span,
             own_crate: self.definitions.crate_path(definition, self.file),
@@ -80,7 +82,7 @@ impl Expander<'_> {
         };
         let mut code = T::parse_all.parse2(transcriber.transcribe(&rule.body, &bindings)?).ok()?;
         self.depth += 1;
-        self.splice(&mut code);
+        self.splice(&mut code, visit);
         self.depth -= 1;
         if self.depth == 0 {
             self.expanded
@@ -93,25 +95,26 @@ impl Expander<'_> {
 impl VisitMut for Expander<'_> {
     fn visit_item_mod_mut(&mut self, module: &mut syn::ItemMod) {
         if let Some((_, items)) = &mut module.content {
-            self.splice(items);
+            self.splice(items, Self::visit_item_mut);
         }
     }
 
     fn visit_item_impl_mut(&mut self, block: &mut syn::ItemImpl) {
-        self.splice(&mut block.items);
+        self.splice(&mut block.items, Self::visit_impl_item_mut);
     }
 
     fn visit_item_trait_mut(&mut self, block: &mut syn::ItemTrait) {
-        self.splice(&mut block.items);
+        self.splice(&mut block.items, Self::visit_trait_item_mut);
     }
 
     fn visit_block_mut(&mut self, block: &mut Block) {
-        self.splice(&mut block.stmts);
+        self.splice(&mut block.stmts, Self::visit_stmt_mut);
     }
 
     fn visit_expr_mut(&mut self, expr: &mut Expr) {
         let Expr::Macro(call) = expr else { return visit_mut::visit_expr_mut(self, expr) };
-        if let Some(Ok([Stmt::Expr(code, _)])) = self.code_of(&call.mac).map(<[Stmt; 1]>::try_from) {
+        let statements = self.code_of(&call.mac, Self::visit_stmt_mut);
+        if let Some(Ok([Stmt::Expr(code, _)])) = statements.map(<[Stmt; 1]>::try_from) {
             *expr = code;
         }
     }
@@ -120,8 +123,6 @@ impl VisitMut for Expander<'_> {
 /// Syntax that stands in a list, where a macro call can produce any number of it.
 trait Node: Parse {
     fn as_call(&self) -> Option<&syn::Macro>;
-
-    fn visit(&mut self, expander: &mut Expander<'_>);
 
     fn parse_all(input: ParseStream<'_>) -> syn::Result<Vec<Self>> {
         let mut nodes = Vec::new();
@@ -136,29 +137,17 @@ impl Node for Item {
     fn as_call(&self) -> Option<&syn::Macro> {
         if let Self::Macro(call) = self { Some(&call.mac) } else { None }
     }
-
-    fn visit(&mut self, expander: &mut Expander<'_>) {
-        expander.visit_item_mut(self);
-    }
 }
 
 impl Node for ImplItem {
     fn as_call(&self) -> Option<&syn::Macro> {
         if let Self::Macro(call) = self { Some(&call.mac) } else { None }
     }
-
-    fn visit(&mut self, expander: &mut Expander<'_>) {
-        expander.visit_impl_item_mut(self);
-    }
 }
 
 impl Node for TraitItem {
     fn as_call(&self) -> Option<&syn::Macro> {
         if let Self::Macro(call) = self { Some(&call.mac) } else { None }
-    }
-
-    fn visit(&mut self, expander: &mut Expander<'_>) {
-        expander.visit_trait_item_mut(self);
     }
 }
 
@@ -169,10 +158,6 @@ impl Node for Stmt {
             | Self::Expr(Expr::Macro(syn::ExprMacro { mac, .. }), _) => Some(mac),
             _ => None,
         }
-    }
-
-    fn visit(&mut self, expander: &mut Expander<'_>) {
-        expander.visit_stmt_mut(self);
     }
 
     fn parse_all(input: ParseStream<'_>) -> syn::Result<Vec<Self>> {
