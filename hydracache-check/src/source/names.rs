@@ -85,7 +85,7 @@ impl Source {
         if let Some(known) = self.resolved.paths.borrow().get(&module).and_then(|known| known.get(path)) {
             return known.clone();
         }
-        let found = Search { source: self, followed: HashMap::default() }.path(module, path, true);
+        let found = Search::of(self).path(module, path, Undeclared::Guessed);
         self.resolved.paths.borrow_mut().entry(module).or_default().insert(path.to_vec(), found.clone());
         found
     }
@@ -107,12 +107,9 @@ impl Source {
         let mut all = Vec::new();
         self.resolved.globs.borrow_mut().insert(module, Vec::new());
         let scope = &self.modules[module];
+        let undeclared = if scope.outer.is_some() { Undeclared::Guessed } else { Undeclared::Crate };
         for glob in &scope.scope.globs {
-            all.extend(Search { source: self, followed: HashMap::default() }.path(
-                module,
-                glob,
-                scope.outer.is_some(),
-            ));
+            all.extend(Search::of(self).path(module, glob, undeclared));
             self.resolved.globs.borrow_mut().insert(module, all.clone());
         }
         all
@@ -153,9 +150,21 @@ struct Found {
     searched: HashSet<ModuleId>,
 }
 
-impl Search<'_> {
-    /// Without `guesses`, an undeclared first name is a crate, as it usually is in an import.
-    fn path(&mut self, module: ModuleId, path: &[String], guesses: bool) -> Vec<ItemPath> {
+/// What the first name of a path means, if the source does not declare it.
+#[derive(Clone, Copy, PartialEq)]
+enum Undeclared {
+    /// As it usually does in an import.
+    Crate,
+    /// It may also come from a glob import or a macro.
+    Guessed,
+}
+
+impl<'a> Search<'a> {
+    fn of(source: &'a Source) -> Self {
+        Self { source, followed: HashMap::default() }
+    }
+
+    fn path(&mut self, module: ModuleId, path: &[String], undeclared: Undeclared) -> Vec<ItemPath> {
         let Some((first, mut rest)) = path.split_first() else { return Vec::new() };
         let own = self.source.own_module(module);
         let mut found = match &**first {
@@ -165,7 +174,7 @@ impl Search<'_> {
             }
             "self" => vec![own.to_vec()],
             "super" => self.step(own, first),
-            _ => self.first_name(module, first, guesses),
+            _ => self.first_name(module, first, undeclared),
         };
         for name in rest {
             found = found.iter().flat_map(|parent| self.step(parent, name)).collect();
@@ -185,7 +194,7 @@ impl Search<'_> {
         }
     }
 
-    fn first_name(&mut self, module: ModuleId, name: &str, guesses: bool) -> Vec<ItemPath> {
+    fn first_name(&mut self, module: ModuleId, name: &str, undeclared: Undeclared) -> Vec<ItemPath> {
         let mut found = Found::default();
         let mut scope = Some(module);
         while let Some(current) = scope
@@ -201,7 +210,7 @@ impl Search<'_> {
         if !found.declared.is_empty() {
             return found.declared;
         }
-        if !guesses {
+        if undeclared == Undeclared::Crate {
             return vec![as_written];
         }
         found.possible.extend([child(self.source.own_module(module), name), as_written]);
@@ -234,8 +243,11 @@ impl Search<'_> {
             return known.clone();
         }
         self.followed.insert(key.clone(), Vec::new());
-        let targets: Vec<_> =
-            imports.iter().flat_map(|import| self.path(module, import, import.len() == 1)).collect();
+        let mut targets = Vec::new();
+        for import in imports {
+            let undeclared = if import.len() == 1 { Undeclared::Guessed } else { Undeclared::Crate };
+            targets.extend(self.path(module, import, undeclared));
+        }
         self.followed.insert(key, targets.clone());
         targets
     }

@@ -55,6 +55,12 @@ pub(crate) struct FieldChange<'a> {
     pub(crate) precedes: Range<usize>,
 }
 
+#[derive(Clone, Copy, PartialEq)]
+enum Assignment {
+    Statement,
+    InExpression,
+}
+
 impl Variable<'_> {
     pub(crate) fn is_declared_by(&self, pattern: &Pat) -> bool {
         whole_variable(pattern).is_some_and(|name| ptr::eq(name, self.name))
@@ -119,9 +125,10 @@ impl<'a> Variables<'a> {
         }
     }
 
-    fn assign(&mut self, place: &'a Expr, value: &'a Expr, is_statement: bool) {
+    fn assign(&mut self, place: &'a Expr, value: &'a Expr, assignment: Assignment) {
         self.visit_expr(value);
-        let precedes = if is_statement { self.mentions.len()..usize::MAX } else { 0..0 };
+        let precedes =
+            if assignment == Assignment::Statement { self.mentions.len()..usize::MAX } else { 0..0 };
         match (place, self.owner_of(place)) {
             (Expr::Path(_), Some((variable, _))) => variable.later_values.push(value),
             (Expr::Field(own), Some((variable, Some(field)))) if matches!(*own.base, Expr::Path(_)) => {
@@ -181,7 +188,7 @@ impl<'a> Visit<'a> for Variables<'a> {
 
     fn visit_stmt(&mut self, statement: &'a Stmt) {
         match statement {
-            Stmt::Expr(Expr::Assign(new), _) => self.assign(&new.left, &new.right, true),
+            Stmt::Expr(Expr::Assign(new), _) => self.assign(&new.left, &new.right, Assignment::Statement),
             Stmt::Local(local) => {
                 local.init.iter().for_each(|init| self.visit_local_init(init));
                 // With another `cfg`, the name means an earlier variable.
@@ -205,7 +212,7 @@ impl<'a> Visit<'a> for Variables<'a> {
                     }
                 }
             }
-            Expr::Assign(new) => self.assign(&new.left, &new.right, false),
+            Expr::Assign(new) => self.assign(&new.left, &new.right, Assignment::InExpression),
             Expr::Let(test) => {
                 self.visit_expr(&test.expr);
                 self.declare(&test.pat, Some(&test.expr));

@@ -41,9 +41,8 @@ pub(super) fn read(words: &[&str], certain: usize, schema: &Schema) -> Statement
         statement.doubts.push(Doubt::Read { what: "it continues SQL from other code".to_owned() });
     }
     for at in 0..words.len() {
-        let previous = words[..at].last().copied();
-        if matches!(previous, None | Some("(" | ")" | HOLE)) {
-            add_write(&words[at..], previous.is_none(), schema, &mut statement);
+        if let [] | [.., "(" | ")" | HOLE] = words[..at] {
+            add_write(&words[at..], at, schema, &mut statement);
         }
     }
     let mentions = mentions(words);
@@ -150,10 +149,11 @@ fn ends_with_arguments(words: &[&str]) -> bool {
     }
 }
 
-fn add_write(words: &[&str], is_start: bool, schema: &Schema, statement: &mut Statement) {
+/// `words` begins at this position of the statement.
+fn add_write(words: &[&str], at: usize, schema: &Schema, statement: &mut Statement) {
     let (target, kinds) = match words {
         ["call", name, "(", rest @ ..] | ["call", _, ".", name, "(", rest @ ..]
-            if is_start && ends_with_arguments(rest) && schema.routines_named(name).next().is_none() =>
+            if at == 0 && ends_with_arguments(rest) && schema.routines_named(name).next().is_none() =>
         {
             let what = format!("it calls the procedure `{name}`, whose definition was not found");
             return statement.doubts.push(Doubt::Write { what, tables: Names::new() });
@@ -171,7 +171,7 @@ fn add_write(words: &[&str], is_start: bool, schema: &Schema, statement: &mut St
             statement.doubts.push(doubt);
         }
         Some((table, _)) => statement.changes.extend(kinds.into_iter().map(|kind| Change::new(table, kind))),
-        None if is_start && looks_like_write(words) => statement.doubts.push(Doubt::Write {
+        None if at == 0 && looks_like_write(words) => statement.doubts.push(Doubt::Write {
             what: format!("SQL that begins with `{}`", words[..words.len().min(4)].join(" ")),
             tables: names(words),
         }),

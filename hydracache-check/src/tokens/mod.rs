@@ -86,7 +86,7 @@ fn split(text: &str, backslash: Backslash) -> Vec<Tokens> {
     let mut current = Tokens::default();
     let mut blocks = Blocks::default();
     let mut scanner = Scanner::new(text, backslash);
-    while let Some((token, span)) = scanner.next(current.words.is_empty()) {
+    while let Some((token, span)) = scanner.next(&current.words) {
         match token {
             Token::Word(word) if word != ";" || blocks.is_open() => {
                 // A quoted word is never a keyword.

@@ -36,9 +36,9 @@ impl<'a> Scanner<'a> {
         &self.text[self.at..]
     }
 
-    /// `is_first` says that a statement would begin with the token.
-    pub(super) fn next(&mut self, is_first: bool) -> Option<(Token, Range<usize>)> {
-        while let Some(length) = self.skip(is_first) {
+    /// `before` has the words of the statement so far.
+    pub(super) fn next(&mut self, before: &[String]) -> Option<(Token, Range<usize>)> {
+        while let Some(length) = self.skip(before) {
             self.at += length;
         }
         let rest = self.rest();
@@ -62,7 +62,8 @@ impl<'a> Scanner<'a> {
     }
 
     /// The length of the white space, comment or command at this point.
-    fn skip(&mut self, is_first: bool) -> Option<usize> {
+    fn skip(&mut self, before: &[String]) -> Option<usize> {
+        let is_first = before.is_empty();
         let rest = self.rest();
         Some(match rest.as_bytes() {
             [space, ..] if space.is_ascii_whitespace() => rest.len() - rest.trim_ascii_start().len(),
