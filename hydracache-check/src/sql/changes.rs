@@ -6,7 +6,7 @@ use sqlparser::ast::{
     TableWithJoins, Truncate, Update,
 };
 
-use super::{qualifier, table_and_alias, unqualified};
+use super::{factors_of, qualifier, table_and_alias, unqualified};
 use crate::model::effects::{Change, Kind, Names, all_columns};
 use crate::schema::Schema;
 
@@ -96,11 +96,8 @@ fn of_merge(merge: &Merge) -> Vec<Change> {
 
 /// `TRUNCATE .. CASCADE` follows every foreign key, whatever its `ON DELETE` says.
 fn of_truncate(truncate: &Truncate, schema: &Schema) -> Vec<Change> {
-    let mut changes: Vec<_> = truncate
-        .table_names
-        .iter()
-        .map(|table| Change::new(&unqualified(&table.name), Kind::Delete))
-        .collect();
+    let tables = truncate.table_names.iter().map(|table| unqualified(&table.name));
+    let mut changes: Vec<_> = tables.map(|table| Change::new(&table, Kind::Delete)).collect();
     let mut next = 0;
     while truncate.cascade == Some(CascadeOption::Cascade) && next < changes.len() {
         let parent = changes[next].table.clone();
@@ -116,13 +113,9 @@ fn of_truncate(truncate: &Truncate, schema: &Schema) -> Vec<Change> {
 }
 
 fn tables_of(from: &TableWithJoins) -> Vec<(String, String)> {
-    let joined = from.joins.iter().map(|join| &join.relation);
-    let factors = [&from.relation].into_iter().chain(joined);
     // The parser takes the `top (1)` of `update top (1) users` for a table function.
-    factors
-        .filter(|factor| !matches!(factor, TableFactor::Table { args: Some(_), .. }))
-        .filter_map(table_and_alias)
-        .collect()
+    let is_table = |factor: &&TableFactor| !matches!(factor, TableFactor::Table { args: Some(_), .. });
+    factors_of(from).filter(is_table).filter_map(table_and_alias).collect()
 }
 
 fn assigned(assignments: &[Assignment]) -> impl Iterator<Item = &ObjectName> {

@@ -70,11 +70,7 @@ pub(super) fn is_aggregate(expr: &Expr) -> bool {
 pub(super) fn terms(condition: &Expr) -> Vec<&Expr> {
     match condition {
         Expr::Nested(inner) => terms(inner),
-        Expr::BinaryOp { left, op: BinaryOperator::And, right } => {
-            let mut all = terms(left);
-            all.extend(terms(right));
-            all
-        }
+        Expr::BinaryOp { left, op: BinaryOperator::And, right } => [terms(left), terms(right)].concat(),
         _ => vec![condition],
     }
 }

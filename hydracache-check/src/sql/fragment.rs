@@ -9,29 +9,17 @@ use crate::tokens::{HOLE, after, is_name, list, split_name};
 const CLAUSES: [&str; 10] =
     ["where", "group", "order", "limit", "having", "union", "join", "select", "set", "returning"];
 
+/// The words with which a piece of SQL may begin, apart from those of a query or a write.
+const OPENERS: [&str; 11] =
+    ["from", "join", "inner", "left", "right", "full", "cross", "union", "copy", "refresh", "call"];
+
 /// Words that follow the table of a write, and are rare in a message.
 const SIGNS_OF_SQL: [&str; 10] =
     ["(", "=", "set", "values", "where", "select", "using", "returning", "restart", "stdin"];
 
 /// Whether a string that is not a whole query may still be SQL.
 pub(super) fn begins_clause(words: &[&str]) -> bool {
-    matches!(
-        words,
-        [
-            "from"
-                | "join"
-                | "inner"
-                | "left"
-                | "right"
-                | "full"
-                | "cross"
-                | "union"
-                | "copy"
-                | "refresh"
-                | "call",
-            ..
-        ]
-    ) || after(words, &["(", "select"]).is_some()
+    words.first().is_some_and(|first| OPENERS.contains(first)) || after(words, &["(", "select"]).is_some()
 }
 
 /// The first `certain` words are always in the statement. The program may append the others.
@@ -52,8 +40,8 @@ pub(super) fn read(words: &[&str], certain: usize, schema: &Schema) -> Statement
         if table == HOLE && is_query {
             statement.doubts.push(Doubt::ComputedTable);
         } else if schema.knows(table) || (is_query && !is_other_than_table(table, words)) {
-            let mut used = use_of(mention, &words[at..], certain.saturating_sub(at), schema);
-            used.joined_to.extend(column_joined_to_key(mention, &mentions, &words[at..], schema));
+            let mut used = use_of(mention, certain.saturating_sub(at), schema);
+            used.joined_to.extend(column_joined_to_key(mention, &mentions, schema));
             used.by_key |= !used.joined_to.is_empty();
             statement.uses.push(used);
         }
@@ -75,6 +63,8 @@ struct Mention<'a> {
     table: &'a str,
     alias: &'a str,
     at: usize,
+    /// The words from that position on.
+    words: &'a [&'a str],
     /// It may be a column, because the hole in `from users {order}, id` may begin another clause.
     follows_hole: bool,
 }
@@ -99,7 +89,7 @@ fn mentions<'a>(words: &'a [&'a str]) -> Vec<Mention<'a>> {
             "from" | "join" => {
                 let mut follows_hole = false;
                 for (table, alias) in tables(&words[at + 1..]) {
-                    mentions.push(Mention { table, alias, at, follows_hole });
+                    mentions.push(Mention { table, alias, at, words: &words[at..], follows_hole });
                     follows_hole |= alias == HOLE;
                 }
             }
@@ -117,14 +107,8 @@ fn is_other_than_table(name: &str, words: &[&str]) -> bool {
     name == "lateral" || is_in_catalog || is_defined || after(words, &[name, "("]).is_some()
 }
 
-/// `words` begins at the table's `FROM` or `JOIN`.
-fn column_joined_to_key(
-    joined: &Mention,
-    all: &[Mention],
-    words: &[&str],
-    schema: &Schema,
-) -> Option<String> {
-    let ["join", rest @ ..] = words else { return None };
+fn column_joined_to_key(joined: &Mention, all: &[Mention], schema: &Schema) -> Option<String> {
+    let ["join", rest @ ..] = joined.words else { return None };
     let Some([left, ".", left_column, "=", right, ".", right_column, ..]) = after(clause(rest), &["on"])
     else {
         return None;
@@ -236,9 +220,8 @@ fn tables<'a>(words: &'a [&'a str]) -> Vec<(&'a str, &'a str)> {
         .collect()
 }
 
-/// `words` begins at the table's `FROM` or `JOIN`.
-fn use_of(mention: &Mention, words: &[&str], certain: usize, schema: &Schema) -> Use {
-    let table = mention.table;
+fn use_of(mention: &Mention, certain: usize, schema: &Schema) -> Use {
+    let Mention { table, words, .. } = *mention;
     let condition = after(words, &["where"]).unwrap_or_default();
     let end = condition.windows(2).position(|pair| matches!(pair, ["order" | "group", "by"]));
     let filters = &condition[..end.unwrap_or(condition.len())];

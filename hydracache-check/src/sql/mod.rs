@@ -112,11 +112,8 @@ fn read_variant(text: &Text, schema: &Schema, effects: &mut Effects) {
         let has_hole = holes > usize::from(text.appended.is_some()) && !statement.uses.is_empty();
         effects.signs.may_read_more |= has_hole || routine_bodies::has_call(&words, schema);
         if !statement.is_empty() {
-            effects.statements.push(Statement {
-                line: text.line,
-                counters: counters::in_sql(&words),
-                ..statement
-            });
+            let counters = counters::in_sql(&words);
+            effects.statements.push(Statement { line: text.line, counters, ..statement });
         }
     }
 }
@@ -237,6 +234,11 @@ fn unqualified(name: &ObjectName) -> String {
 
 fn qualifier(name: &ObjectName) -> Option<String> {
     name.0.iter().rev().nth(1).and_then(|part| part.as_ident()).map(lower)
+}
+
+/// The first element of a `FROM`, and each joined one.
+fn factors_of(from: &ast::TableWithJoins) -> impl Iterator<Item = &ast::TableFactor> {
+    [&from.relation].into_iter().chain(from.joins.iter().map(|join| &join.relation))
 }
 
 /// The table, and the name by which the statement refers to it.

@@ -165,9 +165,10 @@ fn bound_by(function: FunctionId, runs: &[Run]) -> Bound {
         Some(Binding::new(function, values?))
     });
     Bound {
+        function,
         parameters: parameters.collect(),
         refused: runs.iter().flat_map(|run| run.refused.clone()).collect(),
-        rows: first.rows.clone().map(|rows| (function, rows)),
-        returned: first.returned.clone().map(|returned| (function, returned)),
+        rows: first.rows.clone(),
+        returned: first.returned.clone(),
     }
 }

@@ -71,10 +71,8 @@ impl Rows<'_> {
             let mut before = Bindings::new();
             for column in columns.iter().map(lower) {
                 if let Some(binding) = inserted.get(&column) {
-                    before.insert(
-                        column.clone(),
-                        binding.clone().in_conflict_with(self.schema, &table, &column),
-                    );
+                    let binding = binding.clone().in_conflict_with(self.schema, &table, &column);
+                    before.insert(column, binding);
                 }
             }
             let after = self.assigned(&table, &update.assignments);

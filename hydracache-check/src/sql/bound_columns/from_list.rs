@@ -6,7 +6,7 @@ use sqlparser::ast::{Select, SelectItem, SelectItemQualifiedWildcardKind, TableF
 
 use crate::schema::Schema;
 use crate::sql::conditions::Column;
-use crate::sql::{Reading, lower, table_and_alias, unqualified};
+use crate::sql::{Reading, factors_of, lower, table_and_alias, unqualified};
 
 /// A column of one use.
 #[derive(Clone)]
@@ -24,12 +24,7 @@ pub(super) struct Relation {
 
 impl Relation {
     pub(super) fn all_of(select: &Select, reading: &Reading) -> Vec<Self> {
-        let mut relations = Vec::new();
-        for from in &select.from {
-            relations.push(Self::of(&from.relation, reading));
-            relations.extend(from.joins.iter().map(|join| Self::of(&join.relation, reading)));
-        }
-        relations
+        select.from.iter().flat_map(factors_of).map(|factor| Self::of(factor, reading)).collect()
     }
 
     fn of(factor: &TableFactor, reading: &Reading) -> Self {
@@ -39,23 +34,16 @@ impl Relation {
         let (table, alias) = table_and_alias(factor).unwrap_or_default();
         let renames_columns =
             matches!(factor, TableFactor::Table { alias: Some(alias), .. } if !alias.columns.is_empty());
-        let used = match reading.factors.iter().find(|(address, _)| ptr::eq(*address, factor)) {
-            Some((_, at)) if !renames_columns => Some((*at, table)),
-            _ => None,
-        };
-        Self { alias, used }
+        let found = reading.factors.iter().find(|(address, _)| ptr::eq(*address, factor));
+        Self { alias, used: if renames_columns { None } else { found.map(|(_, at)| (*at, table)) } }
     }
 
     pub(super) fn place(&self, column: &str) -> Option<Place> {
         Some(Place { of_use: self.used.as_ref()?.0, column: column.to_owned() })
     }
 
-    fn has_column(&self, column: &str, schema: &Schema) -> bool {
-        self.used.as_ref().is_some_and(|(_, table)| schema.has_column(table, column))
-    }
-
-    fn is_view(&self, schema: &Schema) -> bool {
-        self.used.as_ref().is_some_and(|(_, table)| schema.views.contains_key(table))
+    pub(super) fn table(&self) -> Option<&str> {
+        Some(&self.used.as_ref()?.1)
     }
 }
 
@@ -72,12 +60,12 @@ pub(super) fn behind_wildcard<'r>(item: &SelectItem, relations: &'r [Relation]) 
 
 /// The place of a column among the relations of one `SELECT`.
 pub(super) fn place_in(relations: &[Relation], column: &Column, schema: &Schema) -> Option<Place> {
-    let owners = relations.iter().filter(|relation| match &column.qualifier {
-        Some(qualifier) => relation.alias == *qualifier,
-        // The schema does not list the columns of a view.
-        None => {
-            relation.has_column(&column.name, schema) || (relations.len() == 1 && relation.is_view(schema))
-        }
+    // The schema does not list the columns of a view.
+    let is_only_view = |table: &str| relations.len() == 1 && schema.views.contains_key(table);
+    let owners = relations.iter().filter(|relation| match (&column.qualifier, relation.table()) {
+        (Some(qualifier), _) => relation.alias == *qualifier,
+        (None, Some(table)) => schema.has_column(table, &column.name) || is_only_view(table),
+        (None, None) => false,
     });
     only(owners)?.place(&column.name)
 }

@@ -22,7 +22,7 @@ mod row_keys;
 mod selected;
 mod view_outputs;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use sqlparser::ast::{Expr, Statement};
 
@@ -30,19 +30,26 @@ use self::parameters::Parameters;
 pub(crate) use self::returning::{Fetched, Returned};
 pub(crate) use self::selected::Links;
 use super::Reading;
-use crate::model::bindings::{Binding, Bindings};
+use crate::model::bindings::{Binding, Value};
 use crate::schema::Schema;
 use crate::source::FunctionId;
 
 /// What the Rust code does with a string.
 #[derive(Clone, Default)]
 pub(crate) struct Bound {
+    pub(crate) function: FunctionId,
     pub(crate) parameters: Vec<Option<Binding>>,
     /// The code of each parameter that is not an argument, by its position.
     pub(crate) refused: BTreeMap<usize, String>,
     /// What the function returns of a write.
-    pub(crate) returned: Option<(FunctionId, Returned)>,
-    pub(crate) rows: Option<(FunctionId, Fetched)>,
+    pub(crate) returned: Option<Returned>,
+    pub(crate) rows: Option<Fetched>,
+}
+
+impl Bound {
+    fn binding_of(&self, returned: Value) -> Binding {
+        Binding::new(self.function, BTreeSet::from([returned]))
+    }
 }
 
 pub(super) fn add(parsed: &Statement, words: &[&str], bound: &Bound, schema: &Schema, reading: &mut Reading) {
@@ -50,35 +57,20 @@ pub(super) fn add(parsed: &Statement, words: &[&str], bound: &Bound, schema: &Sc
     if !is_view && bound.returned.is_none() && bound.rows.is_none() && bound.parameters.is_empty() {
         return;
     }
-    let parameters = Parameters::of(parsed, words, &bound.parameters);
-    reading.links = Links::of(parsed, reading, &parameters, schema);
-    let uses = &mut reading.statement.uses;
-    let all = reading.links.follow(uses, &Bindings::new(), schema);
-    for (used, bindings) in uses.iter_mut().zip(all) {
-        used.bindings = bindings;
-    }
-
-    match (parsed, &bound.rows) {
-        (Statement::CreateView(view), _) => {
-            reading.deciding = plain_select::of_view(&view.query, reading, schema);
-        }
-        (Statement::Query(query), Some((function, fetched))) => {
-            row_keys::add(query, *function, fetched, schema, reading);
-        }
+    let parameters = Parameters::of(parsed, words, bound);
+    selected::add(parsed, &parameters, schema, reading);
+    match parsed {
+        Statement::CreateView(view) => reading.deciding = plain_select::of_view(&view.query, reading, schema),
+        Statement::Query(query) => row_keys::add(query, bound, schema, reading),
         _ => {}
     }
 
     let changes = &mut reading.statement.changes;
     changed::add(parsed, &parameters, schema, changes);
-    if let Some((function, returned)) = &bound.returned {
-        returning::add_new_key(parsed, *function, returned, schema, changes);
-        returning::add_row(parsed, *function, returned, schema, changes);
-    }
-    if let Some((function, Fetched { columns, is_final: true, .. })) = &bound.rows {
-        returning::add_row(parsed, *function, columns, schema, changes);
-    }
+    returning::add_new_key(parsed, bound, schema, changes);
+    returning::add_row(parsed, bound, schema, changes);
     if !bound.refused.is_empty() {
-        refused::add(parsed, &parameters, &bound.refused, &mut reading.statement);
+        refused::add(parsed, &parameters, &mut reading.statement);
     }
 }
 

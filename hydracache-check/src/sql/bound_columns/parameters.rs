@@ -5,24 +5,26 @@ use std::ops::ControlFlow::{self, Continue};
 use sqlparser::ast::{DataType, Expr, Statement, Value, ValueWithSpan, Visit, Visitor};
 use sqlparser::tokenizer::Location;
 
+use super::Bound;
 use crate::model::bindings::{Binding, Id};
 
 pub(super) struct Parameters<'a> {
-    bindings: &'a [Option<Binding>],
+    bound: &'a Bound,
     /// Where each `?` without a number is, in order.
     unnumbered: Vec<Location>,
+    /// It also has parameters with a number or a name, so the positions are unknown.
+    is_mixed: bool,
 }
 
 impl<'a> Parameters<'a> {
-    pub(super) fn of(parsed: &Statement, words: &[&str], bindings: &'a [Option<Binding>]) -> Self {
-        let mut found = Unnumbered(Vec::new());
+    pub(super) fn of(parsed: &Statement, words: &[&str], bound: &'a Bound) -> Self {
+        let mut found = Self { bound, unnumbered: Vec::new(), is_mixed: false };
         let _ = parsed.visit(&mut found);
-        let mut unnumbered = found.0;
-        unnumbered.sort();
+        found.unnumbered.sort();
         // In SQLite, a parameter with a number or a name moves each `?` after it.
         let all = words.iter().filter(|word| matches!(**word, "?" | ":" | "@")).count();
-        let is_mixed = !unnumbered.is_empty() && unnumbered.len() != all;
-        Self { bindings: if is_mixed { &[] } else { bindings }, unnumbered }
+        found.is_mixed = !found.unnumbered.is_empty() && found.unnumbered.len() != all;
+        found
     }
 
     /// The binding, if the expression is a parameter with an argument.
@@ -38,15 +40,20 @@ impl<'a> Parameters<'a> {
                 binding.is_exact &= binding.values.iter().all(|value| keeps(data_type, value.of_type.id()));
                 Some(binding)
             }
-            Expr::Value(value) => self.bindings.get(self.position_of(value)?)?.clone(),
-            _ => None,
+            _ if self.is_mixed => None,
+            _ => self.bound.parameters.get(self.position_of(expr)?)?.clone(),
         }
     }
 
-    pub(super) fn position_of(&self, value: &ValueWithSpan) -> Option<usize> {
-        let Value::Placeholder(name) = &value.value else { return None };
+    /// The code, if the expression is a parameter without an argument.
+    pub(super) fn refused(&self, expr: &Expr) -> Option<String> {
+        self.bound.refused.get(&self.position_of(expr)?).cloned()
+    }
+
+    fn position_of(&self, expr: &Expr) -> Option<usize> {
+        let Expr::Value(ValueWithSpan { value: Value::Placeholder(name), span }) = expr else { return None };
         match name.strip_prefix(['?', '$'])? {
-            "" => self.unnumbered.iter().position(|start| *start == value.span.start),
+            "" => self.unnumbered.iter().position(|start| *start == span.start),
             number => number.parse::<usize>().ok()?.checked_sub(1),
         }
     }
@@ -64,14 +71,12 @@ fn keeps(target: &DataType, id: Option<Id>) -> bool {
     )
 }
 
-struct Unnumbered(Vec<Location>);
-
-impl Visitor for Unnumbered {
+impl Visitor for Parameters<'_> {
     type Break = ();
 
     fn pre_visit_value(&mut self, value: &ValueWithSpan) -> ControlFlow<()> {
         if matches!(&value.value, Value::Placeholder(name) if name == "?") {
-            self.0.push(value.span.start);
+            self.unnumbered.push(value.span.start);
         }
         Continue(())
     }

@@ -41,7 +41,7 @@ pub(super) struct Plain<'q> {
 /// a page in the view's order.
 pub(super) fn of_view(query: &Query, reading: &Reading, schema: &Schema) -> Option<Vec<Names>> {
     let plain = Plain::of(query, reading, schema)?;
-    if plain.has_limit() || !plain.optional.is_empty() { None } else { plain.deciding_in_page() }
+    if has_limit(query, plain.select) || !plain.optional.is_empty() { None } else { plain.deciding_in_page() }
 }
 
 impl<'q> Plain<'q> {
@@ -134,10 +134,6 @@ impl<'q> Plain<'q> {
         columns.iter().map(|column| place_in(&self.relations, column, self.schema)).collect()
     }
 
-    pub(super) fn has_limit(&self) -> bool {
-        self.query.limit_clause.is_some() || self.query.fetch.is_some() || self.select.top.is_some()
-    }
-
     /// Whether unique keys leave at most one row of each table.
     pub(super) fn has_one_row(&self) -> bool {
         let mut single = vec![false; self.relations.len()];
@@ -146,10 +142,7 @@ impl<'q> Plain<'q> {
                 place.of_use == at && origin.as_ref().is_none_or(|origin| single[origin.of_use])
             });
             let columns = fixed.map(|(place, _)| place.column.clone()).collect();
-            self.relations[at]
-                .used
-                .as_ref()
-                .is_some_and(|(_, table)| self.schema.finds_one_row(table, &columns))
+            self.relations[at].table().is_some_and(|table| self.schema.finds_one_row(table, &columns))
         };
         while let Some(at) = (0..single.len()).find(|&at| !single[at] && is_fixed(at, &single)) {
             single[at] = true;
@@ -201,9 +194,16 @@ impl<'q> Plain<'q> {
     }
 }
 
+pub(super) fn has_limit(query: &Query, select: &Select) -> bool {
+    query.limit_clause.is_some() || query.fetch.is_some() || select.top.is_some()
+}
+
+pub(super) fn is_grouped(select: &Select) -> bool {
+    !matches!(&select.group_by, GroupByExpr::Expressions(columns, _) if columns.is_empty())
+}
+
 fn mixes_rows(query: &Query, select: &Select, schema: &Schema) -> bool {
-    let is_grouped = !matches!(&select.group_by, GroupByExpr::Expressions(columns, _) if columns.is_empty());
-    is_grouped
+    is_grouped(select)
         || query.with.is_some()
         || select.distinct.is_some()
         || select.having.is_some()

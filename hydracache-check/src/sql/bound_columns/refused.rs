@@ -1,7 +1,6 @@
 //! Notes the code that is bound to a column although it is not an argument, so that the fix mode can say why
 //! a tag is coarse.
 
-use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 
 use sqlparser::ast::{self, AssignmentTarget, Expr, visit_expressions};
@@ -11,20 +10,10 @@ use super::parameters::Parameters;
 use crate::model::effects::{Refused, Statement};
 use crate::sql::{conditions, unqualified};
 
-pub(super) fn add(
-    parsed: &ast::Statement,
-    parameters: &Parameters,
-    code: &BTreeMap<usize, String>,
-    statement: &mut Statement,
-) {
+pub(super) fn add(parsed: &ast::Statement, parameters: &Parameters, statement: &mut Statement) {
     let mut refused = Refused::new();
-    let mut note = |column: String, operand: &Expr| {
-        if let Expr::Value(value) = operand
-            && let Some(code) = parameters.position_of(value).and_then(|at| code.get(&at))
-        {
-            refused.insert(column, code.clone());
-        }
-    };
+    let mut note =
+        |column, operand: &Expr| refused.extend(parameters.refused(operand).map(|code| (column, code)));
     let _ = visit_expressions(parsed, |expr| {
         for (own, other) in conditions::equal_pairs(expr) {
             if let Some(column) = conditions::column(own) {

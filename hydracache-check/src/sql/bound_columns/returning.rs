@@ -1,15 +1,12 @@
 //! Decides which columns of a written row are in the function's result.
 
-use std::collections::BTreeSet;
-
 use sqlparser::ast::{Expr, FromTable, OnInsert, SelectItem, Statement, TableWithJoins};
 
 use super::changed::rows_of;
-use super::is_constant;
-use crate::model::bindings::{Binding, Value};
+use super::{Bound, is_constant};
+use crate::model::bindings::Value;
 use crate::model::effects::{Change, Kind, Names};
 use crate::schema::{ColumnType, Schema};
-use crate::source::FunctionId;
 use crate::sql::{conditions, lower, table_and_alias, unqualified};
 
 /// What a function returns of a statement's outcome.
@@ -82,14 +79,9 @@ pub(super) fn name_of_output(item: &SelectItem) -> String {
 }
 
 /// Binds the key of a plain insert.
-pub(super) fn add_new_key(
-    parsed: &Statement,
-    function: FunctionId,
-    returned: &Returned,
-    schema: &Schema,
-    changes: &mut [Change],
-) {
+pub(super) fn add_new_key(parsed: &Statement, bound: &Bound, schema: &Schema, changes: &mut [Change]) {
     let (Statement::Insert(insert), [change]) = (parsed, changes) else { return };
+    let Some(returned) = &bound.returned else { return };
     let Some(key) = schema.key_of(&change.table) else { return };
     if rows_of(insert).len() != 1 || change.after.contains_key(key) {
         return;
@@ -107,25 +99,22 @@ pub(super) fn add_new_key(
             None => return,
         },
     };
-    let binding = Binding::new(function, BTreeSet::from([value])).compared_with(schema, &change.table, key);
+    let binding = bound.binding_of(value).compared_with(schema, &change.table, key);
     change.after.insert(key.to_owned(), binding);
 }
 
 /// Binds each returned column of a statement that changes at most one row.
-pub(super) fn add_row(
-    parsed: &Statement,
-    function: FunctionId,
-    returned: &Returned,
-    schema: &Schema,
-    changes: &mut [Change],
-) {
+pub(super) fn add_row(parsed: &Statement, bound: &Bound, schema: &Schema, changes: &mut [Change]) {
     let Some(items) = returning_one_row(parsed, schema) else { return };
+    let fetched = bound.rows.iter().filter(|rows| rows.is_final).map(|rows| &rows.columns);
     // The row that `OR REPLACE` deletes is another one.
     let is_delete = matches!(parsed, Statement::Delete(_));
-    for change in changes.iter_mut().filter(|change| (change.kind == Kind::Delete) == is_delete) {
-        for (column, value) in columns_in(items, returned, &change.table, schema) {
-            let binding = Binding::new(function, BTreeSet::from([value]));
-            change.add_returned(&column, binding.compared_with(schema, &change.table, &column));
+    for returned in bound.returned.iter().chain(fetched) {
+        for change in changes.iter_mut().filter(|change| (change.kind == Kind::Delete) == is_delete) {
+            for (column, value) in columns_in(items, returned, &change.table, schema) {
+                let binding = bound.binding_of(value).compared_with(schema, &change.table, &column);
+                change.add_returned(&column, binding);
+            }
         }
     }
 }

@@ -1,27 +1,19 @@
 //! Finds where a function returns the columns of the rows that a plain `SELECT` has joined.
 
-use std::collections::BTreeSet;
-
 use sqlparser::ast::Query;
 
+use super::Bound;
 use super::from_list::{Place, Relation, behind_wildcard};
-use super::plain_select::Plain;
+use super::plain_select::{Plain, has_limit};
 use super::returning::{Fetched, Output, Returned, expr_of, name_of_output};
-use crate::model::bindings::Binding;
 use crate::model::effects::ReturnedRows;
 use crate::schema::Schema;
-use crate::source::FunctionId;
 use crate::sql::Reading;
 
-pub(super) fn add(
-    query: &Query,
-    function: FunctionId,
-    fetched: &Fetched,
-    schema: &Schema,
-    reading: &mut Reading,
-) {
+pub(super) fn add(query: &Query, bound: &Bound, schema: &Schema, reading: &mut Reading) {
+    let Some(fetched) = &bound.rows else { return };
     let Some(plain) = Plain::of(query, reading, schema) else { return };
-    let is_limited = plain.has_limit() || !fetched.is_list;
+    let is_limited = has_limit(query, plain.select) || !fetched.is_list;
     // A tag for each row of a whole table would cost more than it saves.
     if !is_limited && plain.select.selection.is_none() {
         return;
@@ -30,8 +22,7 @@ pub(super) fn add(
     let deciding = if is_page { plain.deciding_in_page() } else { Some(plain.deciding()) };
     let (Some(deciding), Some(outputs)) = (deciding, outputs_of(&plain, fetched, schema)) else { return };
     let returned = fetched.columns.among(&plain.select.projection, &outputs).into_iter();
-    let bindings =
-        returned.map(|(place, value)| (place, Binding::new(function, BTreeSet::from([value])).lenient()));
+    let bindings = returned.map(|(place, value)| (place, bound.binding_of(value).lenient()));
     let uses = &mut reading.statement.uses;
     let all = reading.links.follow_joins(uses, bindings.collect(), schema);
     for ((used, columns), deciding) in uses.iter_mut().zip(all).zip(deciding) {
@@ -57,8 +48,7 @@ fn outputs_of(plain: &Plain, fetched: &Fetched, schema: &Schema) -> Option<Vec<O
 
 /// The schema does not list the columns of a view, so a view may have each name that the function asks for.
 fn columns_of(relation: &Relation, fetched: &Fetched, schema: &Schema) -> Option<Vec<String>> {
-    let (_, name) = relation.used.as_ref()?;
-    match (schema.tables.get(name), &fetched.columns) {
+    match (schema.tables.get(relation.table()?), &fetched.columns) {
         (Some(table), _) if !table.columns.is_empty() => Some(table.columns.iter().cloned().collect()),
         (_, Returned::Columns(asked)) => Some(asked.iter().map(|(name, _)| name.clone()).collect()),
         _ => None,

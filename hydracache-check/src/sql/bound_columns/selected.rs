@@ -25,24 +25,23 @@ enum Origin {
     Output(String),
 }
 
-impl Links {
-    pub(super) fn of(
-        parsed: &Statement,
-        reading: &Reading,
-        parameters: &Parameters,
-        schema: &Schema,
-    ) -> Self {
-        let mut walk = Walk { reading, parameters, schema, scopes: Vec::new(), links: Vec::new() };
-        if !reading.statement.uses.is_empty() {
-            let _ = parsed.visit(&mut walk);
-        }
-        if let Statement::CreateView(view) = parsed {
-            let outputs = view_outputs::of(view, reading, schema);
-            walk.links.extend(outputs.into_iter().map(|(name, place)| (place, Origin::Output(name))));
-        }
-        Self(walk.links)
+pub(super) fn add(parsed: &Statement, parameters: &Parameters, schema: &Schema, reading: &mut Reading) {
+    let mut walk = Walk { reading: &*reading, parameters, schema, scopes: Vec::new(), links: Vec::new() };
+    if !reading.statement.uses.is_empty() {
+        let _ = parsed.visit(&mut walk);
     }
+    if let Statement::CreateView(view) = parsed {
+        let outputs = view_outputs::of(view, reading, schema);
+        walk.links.extend(outputs.into_iter().map(|(name, place)| (place, Origin::Output(name))));
+    }
+    reading.links = Links(walk.links);
+    let all = reading.links.follow(&reading.statement.uses, &Bindings::new(), schema);
+    for (used, bindings) in reading.statement.uses.iter_mut().zip(all) {
+        used.bindings = bindings;
+    }
+}
 
+impl Links {
     /// The bindings of each use. For a view, `outer` has the bindings in the query that reads it.
     pub(crate) fn follow(&self, uses: &[Use], outer: &Bindings, schema: &Schema) -> Vec<Bindings> {
         let mut all = vec![Bindings::new(); uses.len()];
@@ -89,9 +88,8 @@ impl Links {
                 && let Some(binding) = own[other.of_use].get(&other.column)
             {
                 let binding = binding.clone().compared_with(schema, &uses[other.of_use].table, &other.column);
-                all[place.of_use]
-                    .entry(place.column.clone())
-                    .or_insert(compared(binding, place, uses, schema));
+                let binding = compared(binding, place, uses, schema);
+                all[place.of_use].entry(place.column.clone()).or_insert(binding);
             }
         }
         all

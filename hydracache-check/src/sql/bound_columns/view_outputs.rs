@@ -7,6 +7,8 @@ use sqlparser::ast::{
 };
 
 use super::from_list::{Place, Relation, behind_wildcard, place_in};
+use super::plain_select::{has_limit, is_grouped};
+use super::returning::Output;
 use crate::schema::Schema;
 use crate::sql::{Reading, conditions, lower};
 
@@ -38,21 +40,14 @@ pub(super) fn of(view: &CreateView, reading: &Reading, schema: &Schema) -> Vec<(
 
 /// Whether a row of the view may depend on the other rows, apart from those in its group.
 fn mixes_rows(query: &Query, select: &Select) -> bool {
-    let is_grouped = !matches!(&select.group_by, GroupByExpr::Expressions(columns, _) if columns.is_empty());
-    query.limit_clause.is_some()
-        || query.fetch.is_some()
-        || select.top.is_some()
+    has_limit(query, select)
         || select.qualify.is_some()
         || matches!(select.distinct, Some(Distinct::On(_)))
-        || select.projection.visit(&mut Functions { depth: 0, is_grouped }).is_break()
+        || select.projection.visit(&mut Functions { depth: 0, is_grouped: is_grouped(select) }).is_break()
 }
 
 /// Each named column, with its place if it comes unchanged from a table. `None` if some names are unknown.
-fn all_outputs(
-    select: &Select,
-    relations: &[Relation],
-    schema: &Schema,
-) -> Option<Vec<(String, Option<Place>)>> {
+fn all_outputs(select: &Select, relations: &[Relation], schema: &Schema) -> Option<Vec<Output<Place>>> {
     let mut outputs = Vec::new();
     for item in &select.projection {
         match item {
@@ -66,17 +61,13 @@ fn all_outputs(
             }
             _ => {
                 for relation in behind_wildcard(item, relations)? {
-                    outputs.extend(columns_of(relation, schema)?);
+                    let columns = &schema.tables.get(relation.table()?)?.columns;
+                    outputs.extend(columns.iter().map(|column| (column.clone(), relation.place(column))));
                 }
             }
         }
     }
     Some(outputs)
-}
-
-fn columns_of(relation: &Relation, schema: &Schema) -> Option<Vec<(String, Option<Place>)>> {
-    let table = schema.tables.get(&relation.used.as_ref()?.1)?;
-    Some(table.columns.iter().map(|column| (column.clone(), relation.place(column))).collect())
 }
 
 fn place_of(expr: &Expr, relations: &[Relation], schema: &Schema) -> Option<Place> {
