@@ -20,18 +20,15 @@ impl Scope<'_> {
             Expr::Macro(call) if self.index.macros(&last_word(&call.mac.path)).is_empty() => {
                 vec![words(&call.mac.path)]
             }
-            Expr::Path(path) => match self.variable(expr) {
-                Some(variable) => variable.types.clone(),
-                None if self.functions_at(&words(&path.path), None).is_empty() => {
-                    let mut types = self.resolve(&words(&path.path));
-                    // A static that a macro declares is not a type.
-                    if !last_word(&path.path).contains(char::is_lowercase) {
-                        types.retain(|path| self.index.types.contains_key(path));
-                    }
-                    types
+            _ if let Some(variable) = self.variable(expr) => variable.types.clone(),
+            Expr::Path(path) if self.functions_at(&words(&path.path), None).is_empty() => {
+                let mut types = self.resolve(&words(&path.path));
+                // A static that a macro declares is not a type.
+                if !last_word(&path.path).contains(char::is_lowercase) {
+                    types.retain(|path| self.index.types.contains_key(path));
                 }
-                None => Types::new(),
-            },
+                types
+            }
             Expr::Call(call) => self.types_of_call(call),
             Expr::MethodCall(call) => self.types_of_method_call(call),
             _ => Types::new(),

@@ -16,12 +16,11 @@ impl Scope<'_> {
             Expr::MethodCall(call) if call.method == "enumerate" => Some(
                 self.list_of(&call.receiver)?.into_iter().map(|parts| [vec![None], parts].concat()).collect(),
             ),
-            name @ Expr::Path(path) => match self.variable(name) {
-                Some(variable) => variable.list.clone(),
-                None => {
-                    self.constant_at(&words(&path.path)).and_then(|(_, scope, value)| scope.list_of(value))
-                }
-            },
+            name if let Some(variable) = self.variable(name) => variable.list.clone(),
+            Expr::Path(path) => {
+                let (_, scope, value) = self.constant_at(&words(&path.path))?;
+                scope.list_of(value)
+            }
             _ => None,
         }
     }

@@ -50,10 +50,8 @@ impl Scope<'_> {
                     _ => None,
                 }
             }
-            other => match self.variable(other) {
-                Some(variable) => variable.tags.clone(),
-                None => Some(vec![Tag(self.text_of(other)?)]),
-            },
+            name if let Some(variable) = self.variable(name) => variable.tags.clone(),
+            other => Some(vec![Tag(self.text_of(other)?)]),
         }
     }
 

@@ -45,14 +45,8 @@ impl Definition {
     fn constant(name: Ident, values: impl IntoIterator<Item = Expr>) -> Self {
         let stmts = values.into_iter().map(|value| Stmt::Expr(value, None)).collect();
         let body = Block { brace_token: syn::token::Brace::default(), stmts };
-        Self {
-            name,
-            kind: FunctionKind::Constant,
-            visibility: None,
-            attributes: Vec::new(),
-            signature: None,
-            body,
-        }
+        let kind = FunctionKind::Constant;
+        Self { name, kind, visibility: None, attributes: Vec::new(), signature: None, body }
     }
 }
 
@@ -225,10 +219,9 @@ fn name_of_type(of: &Type) -> String {
         Type::Path(named) => last_word(&named.path),
         Type::Reference(inner) => name_of_type(&inner.elem),
         Type::Group(inner) => name_of_type(&inner.elem),
-        Type::TraitObject(object) => match object.bounds.first() {
-            Some(syn::TypeParamBound::Trait(bound)) => last_word(&bound.path),
-            _ => "_".to_owned(),
-        },
+        Type::TraitObject(object) if let Some(syn::TypeParamBound::Trait(bound)) = object.bounds.first() => {
+            last_word(&bound.path)
+        }
         _ => "_".to_owned(),
     }
 }

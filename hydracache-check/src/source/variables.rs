@@ -94,10 +94,7 @@ impl<'a> Variables<'a> {
     /// The variable in which a place is, and its outermost field.
     fn owner_of(&mut self, place: &Expr) -> Option<(&mut Variable<'a>, Option<String>)> {
         match ungrouped(place) {
-            Expr::Path(path) => {
-                let at = self.position(path.path.get_ident()?)?;
-                Some((&mut self.all[at], None))
-            }
+            Expr::Path(path) => self.position(path.path.get_ident()?).map(|at| (&mut self.all[at], None)),
             Expr::Field(field) => {
                 let (variable, outer) = self.owner_of(&field.base)?;
                 Some((variable, outer.or(Some(name_of_member(&field.member)))))

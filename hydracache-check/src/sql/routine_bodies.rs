@@ -162,10 +162,10 @@ impl Reader<'_> {
                 }
                 match &words[at..] {
                     ["execute", ..] => self.doubt(owner, "it runs SQL with `EXECUTE`".to_owned()),
-                    ["perform" | "call", call @ ..] => {
-                        if let Some((name, ["(", ..] | [])) = split_name(call) {
-                            self.require(name, owner);
-                        }
+                    ["perform" | "call", call @ ..]
+                        if let Some((name, ["(", ..] | [])) = split_name(call) =>
+                    {
+                        self.require(name, owner);
                     }
                     _ => {}
                 }
@@ -258,12 +258,9 @@ fn assigned_at<'a>(words: &'a [&'a str], at: usize) -> Vec<&'a str> {
             targets.into_iter().take(count).filter_map(column_of_new).collect()
         }
         // A procedure can assign to its arguments.
-        ["call", call @ ..] => match split_name(call) {
-            Some((_, ["(", arguments @ ..])) => {
-                list(arguments).into_iter().filter_map(column_of_new).collect()
-            }
-            _ => Vec::new(),
-        },
+        ["call", call @ ..] if let Some((_, ["(", arguments @ ..])) = split_name(call) => {
+            list(arguments).into_iter().filter_map(column_of_new).collect()
+        }
         _ => Vec::new(),
     }
 }

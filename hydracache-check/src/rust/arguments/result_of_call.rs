@@ -284,10 +284,7 @@ fn call_of<'e>(expr: &'e Expr, method: &str) -> Option<&'e ExprMethodCall> {
 fn only_literal(body: &Expr) -> Option<&ExprStruct> {
     match ungrouped(body) {
         Expr::Struct(literal) => Some(literal),
-        Expr::Block(block) => match &block.block.stmts[..] {
-            [Stmt::Expr(only, None)] => only_literal(only),
-            _ => None,
-        },
+        Expr::Block(block) if let [Stmt::Expr(only, None)] = &block.block.stmts[..] => only_literal(only),
         _ => None,
     }
 }

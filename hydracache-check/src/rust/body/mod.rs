@@ -121,10 +121,8 @@ impl<'a> Body<'a> {
             Expr::Lit(_) => {}
             _ if self.scope.text_of(expr).is_none() => self.visit_expr(expr),
             Expr::Macro(call) => arguments(&call.mac).iter().for_each(|part| self.visit_holes(part)),
-            Expr::MethodCall(joined) => {
-                if let Expr::Array(parts) = &*joined.receiver {
-                    parts.elems.iter().for_each(|part| self.visit_holes(part));
-                }
+            Expr::MethodCall(joined) if let Expr::Array(parts) = &*joined.receiver => {
+                parts.elems.iter().for_each(|part| self.visit_holes(part));
             }
             Expr::Binary(sum) => {
                 self.visit_holes(&sum.left);
