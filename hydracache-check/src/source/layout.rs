@@ -152,13 +152,7 @@ impl Layout {
     fn walk(&mut self, start: &Path, enters: fn(&Path) -> bool) {
         let mut entries = WalkDir::new(start).follow_links(true).sort_by_file_name().into_iter();
         while let Some(entry) = entries.next() {
-            let entry = match entry {
-                Ok(entry) => entry,
-                Err(error) => {
-                    self.add_error(&error);
-                    continue;
-                }
-            };
+            let Ok(entry) = entry.inspect_err(|error| self.add_error(error)) else { continue };
             let path = entry.path();
             let is_wanted = entry.depth() == 0 || (!is_ignored(&entry) && enters(path));
             if entry.file_type().is_dir() {

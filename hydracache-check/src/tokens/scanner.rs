@@ -151,10 +151,8 @@ fn length_of_line(text: &str) -> usize {
 }
 
 fn length_of_word(text: &str) -> usize {
-    let end = text
-        .bytes()
-        .position(|byte| !matches!(byte, b'a'..=b'z' | b'A'..=b'Z' | b'0'..=b'9' | b'_' | 0x80..));
-    end.unwrap_or(text.len())
+    let is_in_word = |byte: &u8| byte.is_ascii_alphanumeric() || *byte == b'_' || !byte.is_ascii();
+    text.bytes().take_while(is_in_word).count()
 }
 
 /// The text begins with its quote. A doubled quote does not end it.
