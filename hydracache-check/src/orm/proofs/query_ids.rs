@@ -71,7 +71,13 @@ impl<'a> Prover<'a> {
         let chain = self.chain(&call.receiver)?;
         let table = findings.queries[id].main_table()?;
         let terms = self.filters(&chain, table)?;
-        let is_surely_one_row = self.surely_finds_one_row(table, &terms);
+        // `eq(None)` may find several rows. Without an order, any of them is a right first row.
+        let takes_any = takes_first(run.name) && !chain.links.iter().any(|link| link.name.contains("order"));
+        let is_surely_one_row = if takes_any {
+            self.finds_one_row(table, &terms)
+        } else {
+            self.surely_finds_one_row(table, &terms)
+        };
         let query = &mut findings.queries[id];
         self.bind_parts(query, &terms);
         let may_add_row = query.has_right_join || !chain.links.iter().all(keeps_rows);
@@ -87,7 +93,8 @@ impl<'a> Prover<'a> {
             return None;
         }
         self.add_rows(outcome, id, &chain.links, &terms, findings)?;
-        // Taking the result for a page would fail the right programs that have the tag of its row.
+        // With `None`, this is the first of several rows. Treating it as a page would fail right programs, so
+        // it is only a doubt.
         if takes_first(run.name) && has_one_row && !is_surely_one_row {
             findings.unknown_read("whether a nullable column is compared with `None`");
         }

@@ -8,7 +8,7 @@ use super::chains::Link;
 use super::filters::{Terms, columns_of};
 use super::query_ids::Clause;
 use super::{Columns, Given, Prover, Seen};
-use crate::model::bindings::{self, Bindings, Type};
+use crate::model::bindings::{self, Bindings, Id, Type};
 use crate::model::effects::{Names, ReturnedRows};
 use crate::model::outcome::Outcome;
 use crate::orm::catalog::settings;
@@ -130,7 +130,7 @@ impl<'a> Prover<'a> {
         self.schema.finds_one_row(&known.name, &columns.into_keys().collect())
     }
 
-    /// The same without the benefit of the doubt: a value such as `parse(code)` may be a `None` too.
+    /// Like `finds_one_row`, but a value such as `parse(code)` may be a `None` too.
     pub(super) fn surely_finds_one_row(&self, table: TableId, terms: &Terms<'a>) -> bool {
         let nullable = &self.catalog.tables[table].nullable_columns;
         let mut sure = terms.clone();
@@ -246,15 +246,30 @@ impl<'a> Prover<'a> {
 
 fn is_never_none(given: &Given<'_>) -> bool {
     match given {
-        // An `Option` of anything but an id has no type of its own here.
+        // `Option<Date>` is `Type::Other`, so only ids count.
         Given::Argument(own) => matches!(own.of_type, Type::Id(_) | Type::Struct(_, Some(_))),
-        Given::Code(Expr::Lit(_) | Expr::Binary(_) | Expr::Cast(_)) => true,
-        Given::Code(Expr::Reference(inner)) => is_never_none(&Given::Code(&inner.expr)),
-        Given::Code(Expr::Macro(call)) => last_word(&call.mac.path) == "format",
-        Given::Code(Expr::MethodCall(call)) => {
-            matches!(&*name_of(&call.method), "to_lowercase" | "to_string" | "to_uppercase" | "trim")
-        }
-        Given::Code(other) => wrapped_in(other, "Some").is_some(),
+        Given::Code(code) => is_plain_value(code),
         Given::Loaded(_) | Given::Unknown => false,
+    }
+}
+
+/// `a + 1`, `Some(parse(code))` or `text.trim().to_owned()`.
+fn is_plain_value(code: &Expr) -> bool {
+    match code {
+        Expr::Lit(_) | Expr::Binary(_) => true,
+        Expr::Cast(cast) => {
+            matches!(&*cast.ty, syn::Type::Path(to) if Id::integer(&last_word(&to.path)).is_some())
+        }
+        Expr::Paren(inner) => is_plain_value(&inner.expr),
+        Expr::Reference(inner) => is_plain_value(&inner.expr),
+        Expr::Unary(inner) => is_plain_value(&inner.expr),
+        Expr::Macro(call) => last_word(&call.mac.path) == "format",
+        Expr::MethodCall(call) => match &*name_of(&call.method) {
+            "to_ascii_lowercase" | "to_ascii_uppercase" | "to_lowercase" | "to_uppercase" | "to_string"
+            | "trim" => true,
+            "clone" | "to_owned" => is_plain_value(&call.receiver),
+            _ => false,
+        },
+        other => wrapped_in(other, "Some").is_some(),
     }
 }

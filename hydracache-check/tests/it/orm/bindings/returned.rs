@@ -298,23 +298,30 @@ fn a_value_that_may_be_none_leaves_a_doubt_about_the_row_of_a_nullable_column() 
     let cases = [
         ("parse(text)", "unknown read"),
         ("None::<i64>", "unknown read"),
+        ("None as Option<i64>", "unknown read"),
         ("day", "unknown read"),
+        ("day.clone()", "unknown read"),
         ("a", ""),
         ("7", ""),
-        ("a + 1", ""),
+        ("-(a + 1)", ""),
+        ("text.len() as i64", ""),
+        ("text.trim().to_owned()", ""),
         ("Some(parse(text))", ""),
         ("&text.to_lowercase()", ""),
         (r#"format!("{a}")"#, ""),
     ];
-    let doubt = |field: &str, value: &str| {
+    let doubt = |field: &str, value: &str, order: &str| {
         let code = format!(
             "{} async fn f(a: i64, text: &str, day: Option<Date>) -> Result<Option<post::Model>> {{
-                Post::find().filter(Column::Code.eq({value})).one(db).await }}",
+                Post::find().filter(Column::Code.eq({value})){order}.one(db).await }}",
             sea_orm::TYPES.replace("pub code: i64", field)
         );
         let facts = Project::of(&[("1.sql", SCHEMA), ("lib.rs", &code)]).facts();
         facts.matches("unknown read").collect::<String>()
     };
-    assert_cases(&cases, |value| doubt("pub code: Option<i64>", value));
-    assert_cases(&cases.map(|(value, _)| (value, "")), |value| doubt("pub code: i64", value));
+    let order = ".order_by_desc(Column::Title)";
+    assert_cases(&cases, |value| doubt("pub code: Option<i64>", value, order));
+    let without_doubts = cases.map(|(value, _)| (value, ""));
+    assert_cases(&without_doubts, |value| doubt("pub code: i64", value, order));
+    assert_cases(&without_doubts, |value| doubt("pub code: Option<i64>", value, ""));
 }

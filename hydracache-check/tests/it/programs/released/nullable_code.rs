@@ -38,7 +38,12 @@ mod store {
     }
 
     pub fn by_code(text: &str) -> Result<i64, ()> {
-        Ok(Entity::find().filter(Column::Code.eq(parse(text))).one(db())?.ok_or(())?.id)
+        Ok(Entity::find()
+            .filter(Column::Code.eq(parse(text)))
+            .order_by_asc(Column::Id)
+            .one(db())?
+            .ok_or(())?
+            .id)
     }
 
     pub fn by_id(id: i64) -> Result<i64, ()> {
