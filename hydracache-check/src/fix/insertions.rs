@@ -7,7 +7,7 @@ use syn::spanned::Spanned;
 use syn::{Attribute, Meta};
 
 use super::places::Places;
-use super::rewrite::Text;
+use super::rewrite::TextRange;
 use crate::model::completion::DbCacheTransaction;
 use crate::program::{Program, Targets, tags_in_loops};
 use crate::source::options::{
@@ -47,10 +47,11 @@ pub(super) fn for_write(
     places: &Places,
     write: FunctionId,
     tags: &BTreeSet<String>,
-    gone: &[Text],
+    gone: &[TextRange],
 ) -> Option<Insertion> {
     let option = at_option(program, write);
     let function = &program.source.functions[write];
+    // After a removal, all owned tags are written anew.
     let tags = if gone.is_empty() { missing(tags, function.invalidates_attributes()) } else { tags.clone() };
     let targets = Targets::of(&tags);
     let mut own: Vec<_> = function.attributes.iter().collect();

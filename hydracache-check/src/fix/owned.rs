@@ -8,7 +8,7 @@ use proc_macro2::TokenTree;
 use syn::Attribute;
 use syn::spanned::Spanned;
 
-use super::rewrite::Text;
+use super::rewrite::TextRange;
 use crate::model::bindings::{ELEMENT, RESULT};
 use crate::model::completion::DbCacheTransaction;
 use crate::program::{Program, tags_in_loops, tags_in_loops_of_read};
@@ -21,8 +21,8 @@ use crate::source::options::{
 #[derive(Default)]
 pub(super) struct Owned {
     pub(super) tags: Vec<String>,
-    /// The text that has those of a write.
-    pub(super) text: Vec<Text>,
+    /// Where a write's owned tags are. Empty for a read.
+    pub(super) text: Vec<TextRange>,
 }
 
 pub(super) fn of(program: &Program) -> BTreeMap<FunctionId, Owned> {
@@ -109,8 +109,9 @@ fn has_comment(attribute: &Attribute) -> bool {
     text.split('"').step_by(2).any(|code| code.contains("//") || code.contains("/*"))
 }
 
-/// An element takes the comma after it if nothing before it stays, and otherwise the one before it.
-pub(super) fn texts_to_remove(list: &[Vec<TokenTree>], goes: impl Fn(usize) -> bool) -> Vec<Text> {
+/// An element takes the comma after it if nothing before it stays, and otherwise the one before it. At least
+/// one element must stay.
+pub(super) fn texts_to_remove(list: &[Vec<TokenTree>], goes: impl Fn(usize) -> bool) -> Vec<TextRange> {
     let start = |at: usize| list[at][0].span().start();
     let end = |at: usize| list[at][list[at].len() - 1].span().end();
     let text = |at| if (0..at).all(&goes) { start(at)..start(at + 1) } else { end(at - 1)..end(at) };

@@ -11,7 +11,7 @@ use super::rewrite::Edits;
 use crate::program::{Targets, tags_in_loops_of_read};
 use crate::source::options::{elements, has_tags, is_loop, options};
 
-/// Adds the tags that the attribute lacks.
+/// Adds the tags that the attribute lacks. `why_no_tags` has refused a `tags` that is not a list.
 pub(super) fn add(attribute: &Attribute, tags: &BTreeSet<String>) -> Edits {
     let mut tags = missing(tags, [attribute]);
     for (_, written) in tags_in_loops_of_read(attribute) {
@@ -40,7 +40,8 @@ pub(super) fn replace(attribute: &Attribute, tags: &BTreeSet<String>) -> Edits {
     let all = options(attribute);
     let targets = Targets::of(tags);
     let has_loop = !targets.loops.is_empty() || all.iter().any(|option| is_loop(option));
-    if let Some(list) = list_of_tags(&all).filter(|_| !has_loop && !tags.is_empty()) {
+    let keeps_list = !has_loop && !tags.is_empty();
+    if keeps_list && let Some(list) = list_of_tags(&all) {
         let inside = list.span_open().end()..list.span_close().start();
         return Edits { removals: vec![inside], insertions: vec![Insertion::in_emptied(list, targets)] };
     }

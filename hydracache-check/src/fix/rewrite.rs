@@ -21,12 +21,12 @@ static CHANGED: Mutex<BTreeSet<PathBuf>> = Mutex::new(BTreeSet::new());
 const AGAIN: &str = "fix: run the test again";
 
 /// A part of a file.
-pub(super) type Text = Range<LineColumn>;
+pub(super) type TextRange = Range<LineColumn>;
 
 /// What changes in one file. The positions are those of the old text.
 #[derive(Default)]
 pub(super) struct Edits {
-    pub(super) removals: Vec<Text>,
+    pub(super) removals: Vec<TextRange>,
     pub(super) insertions: Vec<Insertion>,
 }
 

@@ -135,8 +135,10 @@ fn route_through_decorators(
             outer.name == inner.name && outer.of_trait == inner.of_trait && attributes.writes.contains_key(id)
         });
         callers.retain(|caller| {
-            let is_called = |id: &&FunctionId| effects[*caller].callees.contains(id);
-            let called = decorators.iter().find(is_called).filter(|_| !decorators.contains(caller));
+            if decorators.contains(caller) {
+                return true;
+            }
+            let called = decorators.iter().find(|id| effects[*caller].callees.contains(id));
             used.extend(called);
             called.is_none()
         });

@@ -10,7 +10,7 @@ use crate::model::effects::{Change, Kind, Use};
 use crate::program::{Program, column_tag};
 use crate::source::FunctionId;
 
-/// What a write has for a column of its rows.
+/// The ids of the changed rows in one column.
 pub(crate) type Ids = BTreeSet<Value>;
 
 /// A column that must equal one argument of a cached function.
@@ -131,8 +131,8 @@ impl<'a> Selection<'a> {
     /// Whether the read needs `posts.id:?`. A write that fails or is cancelled may still commit. It then has
     /// no id for `posts.id:{result}`, and invalidates this tag instead.
     pub(crate) fn needs_tag_for_lost_id(&self, program: &Program, concern: &Concern, ids: &Ids) -> bool {
-        let is_new_key = self.by_key && concern.change.kind == Kind::Insert;
-        let is_unaffected = is_new_key && !concern.certainty.counts(absence_of(program, concern.read));
+        let is_insert_by_key = self.by_key && concern.change.kind == Kind::Insert;
+        let is_unaffected = is_insert_by_key && !concern.certainty.counts(absence_of(program, concern.read));
         ids.iter().any(Value::is_result) && !is_unaffected
     }
 

@@ -59,8 +59,10 @@ impl Method<'_> {
             Value::Unknown | Value::Nothing | Value::Constant => None,
             _ => return Connection::No,
         };
+        if self.has_word(is_connection_name) {
+            return Connection::Likely;
+        }
         match type_name {
-            _ if self.has_word(is_connection_name) => Connection::Likely,
             Some(name) if is_connection_type(name) => Connection::Likely,
             Some(_) => Connection::No,
             None => Connection::Possible,
