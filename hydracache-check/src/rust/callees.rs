@@ -117,15 +117,19 @@ impl Scope<'_> {
     /// implementation.
     pub(super) fn methods_by_name(&self, call: &ExprMethodCall, types: &Types, usage: Usage) -> Callees {
         let mut found = self.index.methods(&name_of(&call.method), call.args.len() + 1).to_vec();
+        if found.is_empty() {
+            return Callees::Foreign;
+        }
+        let is_foreign = !types.is_empty() && !self.has_own_type(types);
         found.retain(|&id| {
             let method = self.index.function(id);
-            let is_foreign = !types.is_empty() && !self.has_own_type(types);
-            let returns_future = || has_type(&self.returned_by(id), |name| name.contains("Fut"));
+            if is_foreign && !may_extend_any_type(method) && !extends_connection_of(method, types) {
+                return false;
+            }
             match usage {
-                _ if is_foreign && !may_extend_any_type(method) && !extends_connection_of(method, types) => {
-                    false
+                Usage::Awaited => {
+                    method.is_async() || has_type(&self.returned_by(id), |name| name.contains("Fut"))
                 }
-                Usage::Awaited => method.is_async() || returns_future(),
                 Usage::Consumed => !method.is_async(),
                 Usage::Other => true,
             }

@@ -5,7 +5,7 @@ use std::ops::Range;
 /// The branch that one evaluation takes at each choice.
 #[derive(Default)]
 pub(super) struct Picks {
-    /// The branches that are left at each choice. It takes the first of them.
+    /// The remaining branches of each choice, starting with the current one.
     choices: Vec<Range<usize>>,
     next: usize,
 }

@@ -15,7 +15,7 @@ use crate::tokens::{self, HOLE, after, split_name};
 #[derive(Default)]
 pub(super) struct Strings {
     pub(super) texts: Vec<Text>,
-    /// The possible values of each text. Empty unless it contains a choice.
+    /// The possible values of each text, at the same index. Empty unless it contains a choice.
     variants: Vec<Vec<String>>,
     /// The texts that Diesel's `sql_query` may have taken.
     sql_queries: BTreeSet<usize>,

@@ -54,11 +54,11 @@ impl Module {
     /// The module that a `mod` item in this one declares.
     pub(super) fn child(&self, item: &syn::ItemMod) -> Self {
         let path = names::child(&self.path, &name_of(&item.ident));
-        Self { path, file: self.file, visible_in: self.reach_of(&item.vis), ..Self::default() }
+        Self { path, file: self.file, visible_in: self.visible_in(&item.vis), ..Self::default() }
     }
 
     /// The module within which code can refer to an item of this one. Empty if all code can.
-    fn reach_of(&self, visibility: &Visibility) -> ItemPath {
+    fn visible_in(&self, visibility: &Visibility) -> ItemPath {
         let length = match visibility {
             Visibility::Public(_) => 0,
             Visibility::Restricted(to) if to.path.is_ident("super") => self.path.len() - 1,
@@ -184,7 +184,7 @@ impl Source {
         let file = parent.file;
         let path: ItemPath = parent.path.iter().chain(&owner.name).chain([&name]).cloned().collect();
         let visible_in = match &definition.visibility {
-            Some(visibility) => parent.reach_of(visibility),
+            Some(visibility) => parent.visible_in(visibility),
             None => parent.visible_in.clone(),
         };
         // A nested function runs only if it is called, so its statements are not those of this body.

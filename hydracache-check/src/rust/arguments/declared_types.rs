@@ -3,6 +3,7 @@
 use syn::{GenericArgument, Item, ItemStruct, Member, PathArguments, Visibility};
 
 use crate::model::bindings::{ELEMENT, Id, Type, Value, Wraps};
+use crate::model::id_types::is_lossless;
 use crate::rust::scope::Scope;
 use crate::source::options::options;
 use crate::source::{ItemPath, ModuleId, last_word, name_of_member, words};
@@ -44,7 +45,15 @@ impl<'a> Scope<'a> {
         match (&*name, first_argument(path)) {
             ("str" | "String", _) => return Some(Type::Id(Id::Text)),
             ("Vec", Some(element)) => return Some(list_of(element, inner(element))),
-            ("Arc" | "Box" | "Cow" | "Rc", Some(pointee)) => return inner(pointee),
+            // A placeholder cannot cast another crate's `Arc`. A lossless `as i64` is not written into the
+            // tag.
+            ("Arc" | "Box" | "Cow" | "Rc", Some(pointee)) => {
+                return Some(match inner(pointee)? {
+                    own @ Type::Id(Id::Integer(Some(name))) if is_lossless(name, "i64") => own,
+                    Type::Id(id) => Type::Id(id.unnamed()),
+                    other => other,
+                });
+            }
             // For other types, `Some` may add a mark to the tag.
             ("Option", Some(some)) => {
                 return Some(match inner(some)? {

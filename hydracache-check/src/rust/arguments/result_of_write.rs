@@ -187,9 +187,11 @@ impl<'a> Trace<'a, '_, '_> {
             // sqlx has its parameters before `execute`, and the other drivers get them with it.
             let is_sqlx = sqlx_call(self.statements, &call.receiver, at).is_some();
             let query = if is_sqlx { &call.receiver } else { run };
-            let Some(run) = self.runs.only_run_at(start_of(query)) else { continue };
+            let Some(executed) = self.runs.only_run_at(start_of(query)) else { continue };
             // A query in a variable may have other parameters before these.
-            for (code, parameter) in parameters_of(query).iter().rev().zip(run.parameters.iter_mut().rev()) {
+            for (code, parameter) in
+                parameters_of(query).iter().rev().zip(executed.parameters.iter_mut().rev())
+            {
                 if parameter.is_none() && lone_name(without_copies(code)) == Some(name) {
                     *parameter = Some(value.clone());
                 }

@@ -201,6 +201,7 @@ impl<'a> Body<'a> {
     }
 
     fn visit_let(&mut self, pattern: &Pat, value: &Expr) {
+        // These come first, because the new variables may hide those that the value uses.
         let first = self.scope.variables.len();
         let held = self.scope.held_by(pattern, value);
         let prepared = self.scope.prepared_in(value);

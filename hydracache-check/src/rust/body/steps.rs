@@ -11,7 +11,13 @@ use crate::vocabulary::drivers;
 
 impl Body<'_> {
     /// For a call of another crate's function or method.
-    pub(super) fn add_foreign_step(&mut self, at: &Ident, arguments: &[&Expr], usage: Usage, pending: usize) {
+    pub(super) fn add_foreign_step(
+        &mut self,
+        at: &Ident,
+        arguments: &[&Expr],
+        usage: Usage,
+        pending_before: usize,
+    ) {
         let name = name_of(at);
         let is_awaited = usage == Usage::Awaited;
         let is_query = drivers::waits_for_database(&name) && (is_awaited || !drivers::makes_statement(&name));
@@ -20,7 +26,7 @@ impl Body<'_> {
             Step::Commit
         } else if drivers::opens_transaction(&name) {
             Step::Begin
-        } else if is_query || self.wraps_query(usage, pending) {
+        } else if is_query || self.wraps_query(usage, pending_before) {
             Step::Query { line: line_of(at.span()) }
         } else if blocks(&name, arguments.len()) || (is_awaited && !is_brief(&name, arguments)) {
             Step::Wait(name)
@@ -34,8 +40,8 @@ impl Body<'_> {
     }
 
     /// Whether a call runs a query in its receiver or an argument, as `db.call(|db| db.execute(..))` does.
-    pub(super) fn wraps_query(&self, usage: Usage, pending: usize) -> bool {
-        self.pending_queries > pending && usage == Usage::Awaited
+    pub(super) fn wraps_query(&self, usage: Usage, pending_before: usize) -> bool {
+        self.pending_queries > pending_before && usage == Usage::Awaited
     }
 
     pub(super) fn in_loop(&mut self, visit: impl FnOnce(&mut Self)) {

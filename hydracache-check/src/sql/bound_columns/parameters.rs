@@ -12,7 +12,7 @@ pub(super) struct Parameters<'a> {
     bound: &'a Bound,
     /// Where each `?` without a number is, in order.
     unnumbered: Vec<Location>,
-    /// It also has parameters with a number or a name, so the positions are unknown.
+    /// Whether the statement mixes `?` with numbered or named parameters, so the positions are unknown.
     is_mixed: bool,
 }
 

@@ -19,7 +19,7 @@ fn a_cast_is_in_the_placeholder_if_it_can_change_the_text() {
         ("i32 => id as u64", "id as u64"),
         ("usize => id as u32 as i64", "id as u32"),
         ("u64 => id as i64 as i32", ""),
-        ("Box<u64> => *id as i64", "id as i64"),
+        ("Box<u64> => *id as i64", ""),
         ("Box<i64> => *id", "id"),
         ("Arc<u32> => *id as i64", "id"),
         ("f64 => id as i64", ""),

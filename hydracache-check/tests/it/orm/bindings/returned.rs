@@ -319,7 +319,7 @@ fn a_value_that_may_be_none_leaves_a_doubt_about_the_row_of_a_nullable_column() 
         let facts = Project::of(&[("1.sql", SCHEMA), ("lib.rs", &code)]).facts();
         facts.matches("unknown read").collect::<String>()
     };
-    let order = ".order_by_desc(Column::Title)";
+    let order = ".order_by_desc(Column::Editor)";
     assert_cases(&cases, |value| doubt("pub code: Option<i64>", value, order));
     let without_doubts = cases.map(|(value, _)| (value, ""));
     assert_cases(&without_doubts, |value| doubt("pub code: i64", value, order));
