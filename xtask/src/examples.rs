@@ -1,8 +1,8 @@
 //! `cargo xtask earlier-examples`: the examples of earlier releases run unchanged with today's library.
 //!
-//! They come from git. The test command runs the oldest and the newest version of each small one, and the soak
-//! runs all. An example is left out if an older release has the same code, or if today's has: `examples/tests`
-//! runs that one.
+//! They come from git. The test command runs the oldest and the newest version of each small one, and the
+//! soak runs all. An example is left out if an older release has the same code, or if today's has:
+//! `examples/tests` runs that one.
 
 mod compiler;
 mod example;

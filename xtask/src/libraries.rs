@@ -1,5 +1,7 @@
 //! The libraries that cargo has built, for programs that a task compiles with rustc.
 
+use std::fs::File;
+use std::io::Read as _;
 use std::process::{Command, Stdio};
 
 use anyhow::Context as _;
@@ -7,10 +9,15 @@ use cargo_metadata::{Artifact, Message, Metadata, NodeDep};
 
 use crate::workspace;
 
+/// A library's metadata begins with the crates that it links. This many bytes have all of them.
+const LIST_OF_CRATES: u64 = 64 * 1024;
+
 pub(crate) struct Libraries {
     /// The `-L` flags of rustc.
     pub(crate) search_flags: Vec<String>,
     artifacts: Vec<Artifact>,
+    /// Contains the hash in the file name of each library that our own libraries link.
+    linked: String,
 }
 
 impl Libraries {
@@ -29,20 +36,36 @@ impl Libraries {
                 _ => {}
             }
         }
-        Ok(Self { search_flags, artifacts })
+        let linked = linked_by_members(&artifacts, metadata)?;
+        Ok(Self { search_flags, artifacts, linked })
     }
 
-    /// Cargo may build a library again for macros and build scripts, which need fewer of its features.
+    /// Cargo may build a library again for macros and build scripts, often with fewer features. With equal
+    /// features, its messages do not tell the two builds apart. The wrong `serde` would have other traits.
     pub(crate) fn extern_flag(&self, dependency: &NodeDep) -> Option<String> {
         let builds = self.artifacts.iter().filter(|artifact| artifact.package_id == dependency.pkg);
         let libraries = builds.filter_map(|artifact| {
             let is_macro = artifact.target.is_proc_macro();
             let extension = if is_macro { std::env::consts::DLL_EXTENSION } else { "rlib" };
             let file = artifact.filenames.iter().find(|file| file.extension() == Some(extension))?;
-            Some((artifact.features.len(), file))
+            let (_, hash) = file.file_stem()?.rsplit_once('-').unwrap_or_default();
+            Some((artifact.features.len(), self.linked.contains(hash), file))
         });
-        Some(format!("--extern={}={}", dependency.name, libraries.max()?.1))
+        Some(format!("--extern={}={}", dependency.name, libraries.max()?.2))
     }
+}
+
+fn linked_by_members(artifacts: &[Artifact], metadata: &Metadata) -> anyhow::Result<String> {
+    let of_members =
+        artifacts.iter().filter(|artifact| metadata.workspace_members.contains(&artifact.package_id));
+    let mut lists = Vec::new();
+    for file in of_members.flat_map(|artifact| &artifact.filenames) {
+        if file.extension() == Some("rmeta") {
+            let opened = File::open(file).with_context(|| format!("cannot open {file}"))?;
+            opened.take(LIST_OF_CRATES).read_to_end(&mut lists)?;
+        }
+    }
+    Ok(String::from_utf8_lossy(&lists).into_owned())
 }
 
 /// The direct dependencies of a package, including those of its tests.

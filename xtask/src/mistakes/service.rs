@@ -167,7 +167,7 @@ impl<'a> Service<'a> {
         rustc.env("CARGO_MANIFEST_DIR", manifest.parent().unwrap_or(&self.copy));
         rustc.env("CARGO_PKG_NAME", package.name.as_str()).env("CARGO_CRATE_NAME", &name);
         rustc.env("DATABASE_URL", format!("sqlite:{}", self.database().display()));
-        rustc.env("CARGO", workspace::cargo_program());
+        rustc.env("SQLX_OFFLINE", "false").env("CARGO", workspace::cargo_program());
         workspace::output(rustc.env("CARGO_PKG_VERSION", package.version.to_string()))?;
         Ok(file)
     }
