@@ -9,7 +9,7 @@ use crate::rows::shapes::TITLE;
 
 /// The chart shows the first lines of the table, which are the hits with short keys.
 const WORKLOADS: usize = 5;
-const CACHES: usize = 3;
+const CACHES: usize = 4;
 
 // Sizes in pixels.
 const WIDTH: f64 = 760.0;

@@ -4,7 +4,7 @@
 use std::fs;
 use std::path::Path;
 
-use crate::rows::{blocking, shapes};
+use crate::rows::{blocking, field, shapes};
 
 const BEGIN: &str = "<!-- begin: written by `cargo run --release -p hydracache-benches -- --write` -->";
 const END: &str = "<!-- end -->";
@@ -12,14 +12,16 @@ const END: &str = "<!-- end -->";
 const HEADING: &str = "\n### ";
 
 /// A caption for the project's README, and the section and the row that have its times.
-const HEADLINES: [(&str, &str, &str); 7] = [
+const HEADLINES: [(&str, &str, &str); 9] = [
+    ("`#[cached]`: a hit among 25,000 Zipf keys, with a TTL and a tag", shapes::TITLE, "a hit with a number"),
+    ("`#[cached]`: a miss with a trivial body, a TTL and a tag", shapes::TITLE, "a miss with a number"),
+    ("`#[cached]`: a recursion, the edit distance of 60 letters", shapes::TITLE, "a level of a recursion"),
+    ("a cache in a field: a hit with a string key and an `Arc` value", field::TITLE, field::HIT),
+    ("the same with a `receiver` and a `ttl` from `self`", field::TITLE, field::CONFIGURED_HIT),
     ("`#[memoize]`: a hit among 1,000 numbers", blocking::TITLE, "a hit with a number"),
     ("`#[memoize]`: hits of one string on two threads", blocking::TITLE, "a hit of one string, 2 threads"),
     ("`#[memoize]`: a miss, while filling 10,000 entries", blocking::TITLE, "a miss with a number"),
     ("`#[memoize]`: a recursion over a 300 × 300 grid", blocking::TITLE, "a state of a recursion"),
-    ("`#[cached]`: a hit among 25,000 Zipf keys, with a TTL and a tag", shapes::TITLE, "a hit with a number"),
-    ("`#[cached]`: a miss with a trivial body, a TTL and a tag", shapes::TITLE, "a miss with a number"),
-    ("`#[cached]`: a recursion, the edit distance of 60 letters", shapes::TITLE, "a level of a recursion"),
 ];
 
 /// Replaces all results, or only the sections of the report.
@@ -36,8 +38,9 @@ fn edit(file: &str, change: impl FnOnce(&str) -> Option<String>) -> Result<Strin
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join(file);
     let shown = path.display();
     let text = fs::read_to_string(&path).map_err(|error| format!("cannot read {shown}: {error}"))?;
-    let text = change(&text)
-        .ok_or_else(|| format!("{shown} needs `{BEGIN}`, `{END}` and the rows `shapes` and `blocking`"))?;
+    let text = change(&text).ok_or_else(|| {
+        format!("{shown} needs `{BEGIN}`, `{END}` and the rows `shapes`, `field` and `blocking`")
+    })?;
     fs::write(&path, &text).map_err(|error| format!("cannot write {shown}: {error}"))?;
     Ok(text)
 }
@@ -73,14 +76,16 @@ fn table<'a>(results: &'a str, title: &'static str) -> Option<impl Iterator<Item
 
 /// The table of ratios in the project's README.
 fn headlines(results: &str) -> Option<String> {
-    let mut lines = vec!["| workload | × `cached` | × quick_cache |".to_owned(), "|---|--:|--:|".to_owned()];
+    let mut lines =
+        vec!["| workload | × moka | × `cached` | × quick_cache |".to_owned(), "|---|--:|--:|--:|".to_owned()];
     for (caption, title, row) in HEADLINES {
         let mut rows = table(results, title)?.map(cells);
         let header = rows.next()?;
         let times = rows.find(|cells| cells[0] == row)?;
+        let to_moka = ratio(&header, &times, "moka")?;
         let to_cached = ratio(&header, &times, "`cached`")?;
         let to_quick_cache = ratio(&header, &times, "quick_cache")?;
-        lines.push(format!("| {caption} | {to_cached:.1} | {to_quick_cache:.1} |"));
+        lines.push(format!("| {caption} | {to_moka:.2} | {to_cached:.1} | {to_quick_cache:.1} |"));
     }
     Some(lines.join("\n"))
 }

@@ -1,6 +1,8 @@
 //! Measures contestants in rounds. In each round every contestant runs one batch, so a disturbance of the
 //! machine affects all of them.
 
+use std::sync::Barrier;
+use std::thread;
 use std::time::Duration;
 
 use crate::contestant::Contestant;
@@ -53,6 +55,26 @@ pub(crate) fn nanos_per_operation(contestants: &[Contestant], effort: Effort) ->
     rounds(contestants, effort, |contestant, at| {
         contestant.run(WARM_UP);
         nanos(contestant.run(counts[at])) / as_f64(counts[at])
+    })
+}
+
+/// Measures the nanoseconds that an operation takes its thread, while a second thread does the same.
+pub(crate) fn nanos_on_two_threads(contestants: &[Contestant], effort: Effort) -> Vec<Figures> {
+    // A longer batch, so that the threads overlap even if one wakes up late.
+    let batch = 10 * effort.batch;
+    let counts: Vec<u64> = contestants.iter().map(|contestant| calibrate(contestant, batch)).collect();
+    rounds(contestants, effort, |contestant, at| {
+        let start = Barrier::new(2);
+        let work = || {
+            contestant.run(WARM_UP);
+            start.wait();
+            contestant.run(counts[at])
+        };
+        let of_both = thread::scope(|scope| {
+            let other = scope.spawn(work);
+            work() + other.join().expect("its operations load as expected")
+        });
+        nanos(of_both) / as_f64(2 * counts[at])
     })
 }
 

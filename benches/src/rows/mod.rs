@@ -10,6 +10,7 @@ mod callers;
 mod cluster;
 mod database;
 mod disk;
+pub(crate) mod field;
 mod get_put;
 mod hit;
 mod hit_ratio;
@@ -38,7 +39,7 @@ pub(crate) struct Row {
     pub(crate) measure: fn(Effort) -> Section,
 }
 
-pub(crate) const ROWS: [Row; 28] = [
+pub(crate) const ROWS: [Row; 29] = [
     Row { name: "shapes", about: "a call, by its arguments", measure: shapes::measure },
     Row { name: "blocking", about: "pure blocking functions", measure: blocking::measure },
     Row { name: "context", about: "a recursion over a large input", measure: blocking::context::measure },
@@ -50,6 +51,7 @@ pub(crate) const ROWS: [Row; 28] = [
     },
     Row { name: "get-put", about: "Caffeine's benchmark, and one hot key", measure: get_put::measure },
     Row { name: "hit", about: "a hit by a string key", measure: hit::measure },
+    Row { name: "field", about: "a method with its cache in a field", measure: field::measure },
     Row { name: "large-value", about: "a hit that clones 100 structs", measure: large_value::measure },
     Row { name: "miss", about: "a miss with a trivial loader", measure: miss::measure },
     Row { name: "callers", about: "1,000 concurrent callers of one missing key", measure: callers::measure },

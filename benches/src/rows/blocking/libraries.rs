@@ -6,12 +6,13 @@ use std::sync::Arc;
 pub(super) const MEMOIZE: &str = "`#[memoize]`";
 pub(super) const PLAIN_CACHED: &str = "`cached`";
 
-pub(super) const LIBRARIES: [Library; 5] = [
+pub(super) const LIBRARIES: [Library; 6] = [
     our_memoize::LIBRARY,
     our_cached::LIBRARY,
     of_cached::LIBRARY,
     of_memoize::LIBRARY,
     of_quick_cache::LIBRARY,
+    of_moka::LIBRARY,
 ];
 
 thread_local! {
@@ -144,41 +145,46 @@ with_attributes! {
     strings: (String), queries: (Query), ToOwned::to_owned
 }
 
-mod of_quick_cache {
-    use std::sync::{Arc, LazyLock};
-
-    use quick_cache::sync::Cache;
-
-    use super::{Library, Query, count_paths, load};
-
-    /// More than any line stores.
-    const ROOM: usize = 1_000_000;
-
-    /// Looks the key up in a static cache, and stores the body's value after a miss.
-    macro_rules! through {
-        ($cache:ty, $capacity:expr, $key:expr, $body:expr) => {{
-            static CACHE: LazyLock<$cache> = LazyLock::new(|| Cache::new($capacity));
-            let key = $key;
-            CACHE.get(key).unwrap_or_else(|| {
-                let value = $body;
-                CACHE.insert(ToOwned::to_owned(key), Clone::clone(&value));
-                value
-            })
-        }};
-    }
-
-    pub(super) const LIBRARY: Library = Library {
-        name: "quick_cache",
-        number: |id| through!(Cache<u64, u64>, ROOM, &id, load(id)),
-        string: |text| through!(Cache<String, u64>, ROOM, text, load(text.len() as u64)),
-        query: |wanted| through!(Cache<Query, u64>, ROOM, wanted, load(wanted.shop.into())),
-        shared: |id| through!(Cache<u64, Arc<u64>>, ROOM, &id, Arc::new(load(id))),
-        large: |id| through!(Cache<u64, u64>, ROOM, &id, load(id)),
-        bounded: |id| through!(Cache<u64, u64>, 1_024, &id, load(id)),
-        paths,
-    };
-
-    fn paths(x: u32, y: u32) -> u64 {
-        through!(Cache<(u32, u32), u64>, ROOM, &(x, y), count_paths(x, y, paths))
-    }
+/// Looks the key up in a static cache, and stores the body's value after a miss.
+macro_rules! through {
+    ($cache:ty, $capacity:expr, $key:expr, $body:expr) => {{
+        static CACHE: LazyLock<$cache> = LazyLock::new(|| <$cache>::new($capacity));
+        let key = $key;
+        CACHE.get(key).unwrap_or_else(|| {
+            let value = $body;
+            CACHE.insert(ToOwned::to_owned(key), Clone::clone(&value));
+            value
+        })
+    }};
 }
+
+/// The functions of a library without an attribute. No line stores 1,000,000 entries.
+macro_rules! with_get_and_insert {
+    ($module:ident, $name:expr, $cache:path) => {
+        mod $module {
+            use std::sync::{Arc, LazyLock};
+
+            use $cache as Cache;
+
+            use super::{Library, Query, count_paths, load};
+
+            pub(super) const LIBRARY: Library = Library {
+                name: $name,
+                number: |id| through!(Cache<u64, u64>, 1_000_000, &id, load(id)),
+                string: |text| through!(Cache<String, u64>, 1_000_000, text, load(text.len() as u64)),
+                query: |wanted| through!(Cache<Query, u64>, 1_000_000, wanted, load(wanted.shop.into())),
+                shared: |id| through!(Cache<u64, Arc<u64>>, 1_000_000, &id, Arc::new(load(id))),
+                large: |id| through!(Cache<u64, u64>, 1_000_000, &id, load(id)),
+                bounded: |id| through!(Cache<u64, u64>, 1_024, &id, load(id)),
+                paths,
+            };
+
+            fn paths(x: u32, y: u32) -> u64 {
+                through!(Cache<(u32, u32), u64>, 1_000_000, &(x, y), count_paths(x, y, paths))
+            }
+        }
+    };
+}
+
+with_get_and_insert!(of_quick_cache, "quick_cache", quick_cache::sync::Cache);
+with_get_and_insert!(of_moka, "moka", moka::sync::Cache);

@@ -29,7 +29,7 @@ pub(crate) fn measure(effort: Effort) -> Section {
     let mut section = Section::new(TITLE);
     section.note(
         "The bodies are trivial. Each attribute has its defaults, except where a line needs a size: `cached` and \
-         `memoize` are then unbounded, and `memoize` has a table for each thread, without a lock. quick_cache uses \
+         `memoize` are then unbounded, and `memoize` has a table for each thread, without a lock. quick_cache and moka use \
          `get` and `insert`. Hits cycle through 1,000 keys, and a string has 20 bytes. Misses fill an empty table \
          with 10,000 keys. The recursion counts the paths through a grid of 300 × 300. Each sample runs in a new \
          process. With more threads than cores, a time includes the wait for a core.",

@@ -20,6 +20,7 @@ pub(super) enum Who {
     Ours,
     Cached,
     Quick,
+    Moka,
 }
 
 /// What the arguments of a call are made from.

@@ -1,12 +1,14 @@
-//! A function for each shape of arguments, in each cache. quick_cache borrows its keys; `cached` must own
-//! them.
+//! A function for each shape of arguments, in each cache. quick_cache and moka borrow their keys; `cached`
+//! must own them.
 
 #![allow(unused_variables, reason = "the arguments are only keys")]
 
 use std::cell::Cell;
 use std::convert::Infallible;
+use std::hash::Hash;
 use std::hint::black_box;
 use std::sync::LazyLock;
+use std::time::Duration;
 
 use ::cached::ConcurrentCached as _;
 use ::cached::macros::{concurrent_cached, once};
@@ -153,6 +155,12 @@ async fn peer_of_ids(ids: Vec<u64>) -> Customer {
     load()
 }
 
+type Moka<K> = moka::future::Cache<K, Customer>;
+
+fn new_moka<K: Hash + Eq + Send + Sync + 'static>() -> Moka<K> {
+    Moka::builder().max_capacity(CAPACITY as u64).time_to_live(Duration::from_secs(3600)).build()
+}
+
 /// Makes all calls in one task, and checks their results. A closure would add a future to each.
 macro_rules! read_all {
     ($call:ident in $calls:ident, $read:expr) => {
@@ -165,11 +173,12 @@ macro_rules! read_all {
     };
 }
 
-/// Defines a function that plays calls. After the two attributes come the keys of quick_cache.
+/// Defines a function that plays calls. After the two attributes come the keys of quick_cache and moka.
 macro_rules! shape {
     ($name:ident($call:ident): $ours:ident | $peer:ident $arguments:tt, $Key:ty, $owned:expr, $borrowed:expr) => {
         pub(super) fn $name(who: Who, calls: &[Call<'_>]) {
             static QUICK: LazyLock<Cache<$Key, Customer>> = LazyLock::new(|| Cache::new(CAPACITY));
+            static MOKA: LazyLock<Moka<$Key>> = LazyLock::new(new_moka);
             match who {
                 Who::Ours => read_all!($call in calls, $ours $arguments.await),
                 Who::Cached => read_all!($call in calls, $peer $arguments.await),
@@ -180,6 +189,10 @@ macro_rules! shape {
                         let Ok(loaded) = QUICK.get_or_insert_async(&$owned, load).await;
                         loaded
                     }
+                }),
+                Who::Moka => read_all!($call in calls, match MOKA.get($borrowed).await {
+                    Some(found) => found,
+                    None => MOKA.get_with($owned, async { load() }).await,
                 }),
             }
         }
@@ -200,16 +213,23 @@ shape!(new_text(call): of_text | peer_of_text(call.page()), String, call.page(),
 
 pub(super) fn put(who: Who, calls: &[Call<'_>]) {
     static QUICK: LazyLock<Cache<u64, Customer>> = LazyLock::new(|| Cache::new(CAPACITY));
+    static MOKA: LazyLock<Moka<u64>> = LazyLock::new(new_moka);
     if PEER_BY_ID.get().is_none() {
         number(Who::Cached, &calls[..1]);
     }
     let peer = PEER_BY_ID.get().expect("the first call has created the cache");
-    for call in calls {
+    let rows = calls.iter().map(|call| {
         ID.set(call.id);
-        match who {
-            Who::Ours => by_id::put(call.id, load()).fire(),
-            Who::Cached => drop(peer.cache_set(call.id, load())),
-            Who::Quick => QUICK.insert(call.id, load()),
-        }
+        (call.id, load())
+    });
+    match who {
+        Who::Ours => rows.for_each(|(id, row)| by_id::put(id, row).fire()),
+        Who::Cached => rows.for_each(|(id, row)| drop(peer.cache_set(id, row))),
+        Who::Quick => rows.for_each(|(id, row)| QUICK.insert(id, row)),
+        Who::Moka => block_on(async {
+            for (id, row) in rows {
+                MOKA.insert(id, row).await;
+            }
+        }),
     }
 }

@@ -38,16 +38,16 @@ pub(crate) fn measure(effort: Effort) -> Section {
     let mut section = Section::new(TITLE);
     section.note(
         "One thread. Hits and puts draw from 25,000 Zipf keys in a cache of 32,768; long arguments have one key, which the \
-         caller clones. A string has 20 to 27 bytes, and a value has two strings. Ours has a TTL and a tag, `cached` a TTL, \
+         caller clones. A string has 20 to 27 bytes, and a value has two strings. Ours has a TTL and a tag, `cached` and moka a TTL, \
          quick_cache neither. The recursion is the edit distance of 60 letters, without TTL or tag: a level is a miss with \
          two hits inside.",
     );
-    section.table(&["nanoseconds", "HydraCache", "`cached`", "quick_cache"]);
+    section.table(&["nanoseconds", "HydraCache", "`cached`", "quick_cache", "moka"]);
     let cache = install();
     for case in &CASES {
         cache.flush().wait_blocking().expect("the cache is local");
         cache.sweep();
-        let times = case.run([Who::Ours, Who::Cached, Who::Quick], effort.rounds.min(41));
+        let times = case.run([Who::Ours, Who::Cached, Who::Quick, Who::Moka], effort.rounds.min(41));
         section.line([case.name.to_owned()].into_iter().chain(times.map(median).map(short)).collect());
     }
     section

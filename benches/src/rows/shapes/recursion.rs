@@ -16,6 +16,7 @@ pub(super) fn play(who: Who, calls: &[Call<'_>]) {
         Who::Ours => ours,
         Who::Cached => of_cached,
         Who::Quick => of_quick_cache,
+        Who::Moka => of_moka,
     };
     for call in calls {
         black_box(distance(call.id, LETTERS, LETTERS));
@@ -48,4 +49,10 @@ fn of_quick_cache(words: u64, i: u32, j: u32) -> u32 {
     let load = || Ok::<_, Infallible>(step(words, i, j, of_quick_cache));
     let Ok(distance) = CACHE.get_or_insert_with(&(words, i, j), load);
     distance
+}
+
+fn of_moka(words: u64, i: u32, j: u32) -> u32 {
+    type Moka = moka::sync::Cache<(u64, u32, u32), u32>;
+    static CACHE: LazyLock<Moka> = LazyLock::new(|| Moka::new(CAPACITY as u64));
+    CACHE.get_with_by_ref(&(words, i, j), || step(words, i, j, of_moka))
 }
