@@ -1,6 +1,6 @@
 //! `missing_invalidation`: a write changes what a cached query returns, and nothing invalidates that.
 //!
-//! `comparison/` finds these gaps, and `report/advice.rs` words their fixes.
+//! `gaps` in `comparison/mod.rs` finds them, and `report/advice.rs` words their fixes.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,6 +1,6 @@
 //! `unknown_helper_table`: a call gives a generic helper a table that the check cannot tell.
 //!
-//! An exception for the helper leaves the caller to the summary.
+//! `orm/generic_helpers.rs` decides that. An exception for the helper leaves the caller to the summary.
 
 use super::{Failure, Run};
 use crate::exceptions::Allowed;

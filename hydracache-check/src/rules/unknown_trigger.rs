@@ -1,6 +1,6 @@
 //! `unknown_trigger`: a write runs code in the database that is not understood.
 //!
-//! Each piece of code fails once, however many writes fire it.
+//! `sql/routine_bodies.rs` decides that. Each piece of code fails once, however many writes fire it.
 
 use std::collections::BTreeMap;
 
