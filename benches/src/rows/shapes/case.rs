@@ -28,6 +28,7 @@ pub(super) enum Who {
 pub(super) struct Call<'a> {
     pub(super) id: u64,
     pub(super) mail: &'a str,
+    pub(super) is_miss: bool,
 }
 
 #[derive(Clone, Copy)]
@@ -105,9 +106,9 @@ impl Case {
     /// The nanoseconds of an operation, for each cache and round. The caches take turns with the same calls.
     pub(super) fn run<const N: usize>(&self, caches: [Who; N], rounds: usize) -> [Vec<f64>; N] {
         let (mut ranks, (warm_up, each)) = (self.pattern.ranks(), self.pattern.calls());
-        with_calls(ranks.by_ref().take(warm_up), |calls| caches.map(|who| (self.play)(who, calls)));
+        self.with_calls(ranks.by_ref().take(warm_up), |calls| caches.map(|who| (self.play)(who, calls)));
         let round =
-            |_| with_calls(ranks.by_ref().take(each), |calls| caches.map(|who| self.turn(who, calls)));
+            |_| self.with_calls(ranks.by_ref().take(each), |calls| caches.map(|who| self.turn(who, calls)));
         let rounds: Vec<_> = (0..rounds).map(round).collect();
         std::array::from_fn(|at| rounds.iter().map(|round| round[at]).collect())
     }
@@ -117,6 +118,15 @@ impl Case {
         let took = measured(self.play, who, calls);
         assert!(self.pattern.allows(LOADS.get()), "{}: {who:?} has {} loads", self.name, LOADS.get());
         nanos(took) / as_f64(self.pattern.operations())
+    }
+
+    /// The addresses lie in one string, so that reading them costs little.
+    fn with_calls<T>(&self, ranks: impl Iterator<Item = u64>, work: impl FnOnce(&[Call<'_>]) -> T) -> T {
+        let ids: Vec<_> = ranks.map(|rank| (rank + 1) * 2_654_435_761 % 9_999_991).collect();
+        let mail = |id: &u64| format!("{}{id:07}@example.org", &"customer"[..=(id % 8) as usize]);
+        let mails = ids.iter().map(mail).collect::<Vec<_>>().join("\n");
+        let is_miss = matches!(self.pattern, Pattern::Misses | Pattern::LongMisses);
+        work(&ids.iter().zip(mails.lines()).map(|(&id, mail)| Call { id, mail, is_miss }).collect::<Vec<_>>())
     }
 }
 
@@ -130,12 +140,4 @@ fn measured(play: Play, who: Who, calls: &[Call<'_>]) -> Duration {
     let began = Instant::now();
     play(who, calls);
     began.elapsed()
-}
-
-/// The addresses lie in one string, so that reading them costs little.
-fn with_calls<T>(ranks: impl Iterator<Item = u64>, work: impl FnOnce(&[Call<'_>]) -> T) -> T {
-    let ids: Vec<_> = ranks.map(|rank| (rank + 1) * 2_654_435_761 % 9_999_991).collect();
-    let mail = |id: &u64| format!("{}{id:07}@example.org", &"customer"[..=(id % 8) as usize]);
-    let mails = ids.iter().map(mail).collect::<Vec<_>>().join("\n");
-    work(&ids.iter().zip(mails.lines()).map(|(&id, mail)| Call { id, mail }).collect::<Vec<_>>())
 }

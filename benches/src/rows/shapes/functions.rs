@@ -182,17 +182,22 @@ macro_rules! shape {
             match who {
                 Who::Ours => read_all!($call in calls, $ours $arguments.await),
                 Who::Cached => read_all!($call in calls, $peer $arguments.await),
-                Who::Quick => read_all!($call in calls, match QUICK.get($borrowed) {
-                    Some(found) => found,
-                    None => {
+                // `get` is the fastest hit of both, but a wasted lookup before a miss.
+                Who::Quick => read_all!($call in calls, {
+                    if !$call.is_miss && let Some(found) = QUICK.get($borrowed) {
+                        found
+                    } else {
                         let load = async { Ok::<_, Infallible>(load()) };
                         let Ok(loaded) = QUICK.get_or_insert_async(&$owned, load).await;
                         loaded
                     }
                 }),
-                Who::Moka => read_all!($call in calls, match MOKA.get($borrowed).await {
-                    Some(found) => found,
-                    None => MOKA.get_with($owned, async { load() }).await,
+                Who::Moka => read_all!($call in calls, {
+                    if !$call.is_miss && let Some(found) = MOKA.get($borrowed).await {
+                        found
+                    } else {
+                        MOKA.get_with($owned, async { load() }).await
+                    }
                 }),
             }
         }

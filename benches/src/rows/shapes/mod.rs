@@ -40,7 +40,8 @@ pub(crate) fn measure(effort: Effort) -> Section {
         "One thread. Hits and puts draw from 25,000 Zipf keys in a cache of 32,768; long arguments have one key, which the \
          caller clones. A string has 20 to 27 bytes, and a value has two strings. Ours has a TTL and a tag, `cached` and moka a TTL, \
          quick_cache neither. The recursion is the edit distance of 60 letters, without TTL or tag: a level is a miss with \
-         two hits inside.",
+         two hits inside. There, moka uses `get` and `insert`. Elsewhere, moka and quick_cache use `get` for a hit, and their \
+         loading call alone for a miss.",
     );
     section.table(&["nanoseconds", "HydraCache", "`cached`", "quick_cache", "moka"]);
     let cache = install();

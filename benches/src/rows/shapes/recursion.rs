@@ -54,5 +54,10 @@ fn of_quick_cache(words: u64, i: u32, j: u32) -> u32 {
 fn of_moka(words: u64, i: u32, j: u32) -> u32 {
     type Moka = moka::sync::Cache<(u64, u32, u32), u32>;
     static CACHE: LazyLock<Moka> = LazyLock::new(|| Moka::new(CAPACITY as u64));
-    CACHE.get_with_by_ref(&(words, i, j), || step(words, i, j, of_moka))
+    if let Some(distance) = CACHE.get(&(words, i, j)) {
+        return distance;
+    }
+    let distance = step(words, i, j, of_moka);
+    CACHE.insert((words, i, j), distance);
+    distance
 }
