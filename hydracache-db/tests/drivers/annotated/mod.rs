@@ -8,5 +8,4 @@ mod on_diesel_async;
 mod on_sqlx;
 mod pipelined;
 mod receivers;
-mod wrapped_executor;
 mod wrapped_transaction;

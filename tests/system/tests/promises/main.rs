@@ -28,6 +28,7 @@ mod table;
 mod waiting;
 mod watched_bus;
 mod world;
+mod wrapped_executor;
 mod write_rules;
 mod writers;
 mod writes;

@@ -1,5 +1,4 @@
 //! An executor of the program around a transaction of sqlx.
-#![cfg(feature = "sqlx-sqlite")]
 
 use futures_util::future::BoxFuture;
 use futures_util::stream::BoxStream;
@@ -43,6 +42,15 @@ impl<'c> Executor<'c> for Traced<'c> {
     {
         self.0.prepare_with(sql, types)
     }
+
+    /// The trait has this method only with the macros of sqlx.
+    #[cfg(feature = "sqlx-macros")]
+    fn describe<'e>(self, sql: SqlStr) -> BoxFuture<'e, sqlx::Result<sqlx::Describe<Sqlite>>>
+    where
+        'c: 'e,
+    {
+        self.0.describe(sql)
+    }
 }
 
 #[cached(skip(db))]
@@ -52,7 +60,8 @@ async fn stock(db: impl Executor<'_, Database = Sqlite>) -> i32 {
 
 #[hydracache::test]
 async fn an_unknown_executor_bypasses_the_cache() {
-    let (url, _folder) = crate::servers::sqlite();
+    let folder = tempfile::tempdir().unwrap();
+    let url = format!("sqlite://{}?mode=rwc", folder.path().join("data.db").display());
     let pool = SqlitePool::connect(&url).await.unwrap();
     pool.execute("create table stock as select 1 as n").await.unwrap();
     let mut tx = pool.begin().await.unwrap();
