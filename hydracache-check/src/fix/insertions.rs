@@ -1,13 +1,13 @@
 //! The text to insert for an attribute or a tag. It wraps long attributes, because rustfmt does not.
 
 use std::collections::BTreeSet;
+use std::ops::Range;
 
 use proc_macro2::{Group, LineColumn, Span, TokenStream, TokenTree};
 use syn::spanned::Spanned;
 use syn::{Attribute, Meta};
 
 use super::places::Places;
-use super::rewrite::TextRange;
 use crate::model::completion::DbCacheTransaction;
 use crate::program::{Program, Targets, tags_in_loops};
 use crate::source::options::{
@@ -17,6 +17,9 @@ use crate::source::{FunctionId, last_word, strings_in};
 
 const WIDTH: usize = 100;
 const INDENT: &str = "    ";
+
+/// A part of a file.
+pub(super) type TextRange = Range<LineColumn>;
 
 pub(super) struct Insertion {
     pub(super) at: LineColumn,

@@ -8,7 +8,7 @@ use proc_macro2::TokenTree;
 use syn::Attribute;
 use syn::spanned::Spanned;
 
-use super::rewrite::TextRange;
+use super::insertions::TextRange;
 use crate::model::bindings::{ELEMENT, RESULT};
 use crate::model::completion::DbCacheTransaction;
 use crate::program::{Program, tags_in_loops, tags_in_loops_of_read};

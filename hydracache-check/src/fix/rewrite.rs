@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::fs::{self, OpenOptions};
 use std::io::{self, Read, Seek, Write};
-use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::SystemTime;
@@ -11,7 +10,7 @@ use std::{env, str};
 
 use proc_macro2::LineColumn;
 
-use super::insertions::Insertion;
+use super::insertions::{Insertion, TextRange};
 use crate::program::Program;
 use crate::source::{File, FileId, Layout, Source};
 
@@ -19,9 +18,6 @@ use crate::source::{File, FileId, Layout, Source};
 static CHANGED: Mutex<BTreeSet<PathBuf>> = Mutex::new(BTreeSet::new());
 
 const AGAIN: &str = "fix: run the test again";
-
-/// A part of a file.
-pub(super) type TextRange = Range<LineColumn>;
 
 /// What changes in one file. The positions are those of the old text.
 #[derive(Default)]

@@ -2,7 +2,7 @@
 //!
 //! The walk goes backwards through a body, so at each `let` it already knows what happens to the variable.
 
-use std::cell::{OnceCell, RefCell};
+use std::cell::OnceCell;
 
 use foldhash::HashMap;
 use proc_macro2::LineColumn;
@@ -11,38 +11,12 @@ use syn::{Block, Expr, ExprCall, ExprMethodCall, Pat, ReturnType, Stmt};
 
 use super::arguments::is_future_of_sqlx;
 use super::borrows::variable_of;
+use super::known::{Fate, Parameters};
 use super::scope::{Scope, has_type};
 use super::tasks::{Runner, is_closure_type, is_future_type, is_spawn, runner_named};
 use crate::source::{
     FunctionId, arguments_of, called_name, last_word, lone_name, macro_contents, name_of, ungrouped, words,
 };
-
-/// What happens to a value, in case it is a closure or a future. The worst of its uses counts.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Fate {
-    /// It is called or awaited.
-    Finishes,
-    Unknown,
-    /// It runs in a task of a `JoinSet` or a scope, which the function may wait for.
-    Spawned,
-    /// The value of a statement, such as the handle of a task.
-    Dropped,
-    Returned,
-    /// It runs in a task of a group that the rest of the function does not use.
-    LeftToCaller,
-    /// It is stored, or runs in a task.
-    Outlives,
-}
-
-impl Fate {
-    fn is_apart(self) -> bool {
-        matches!(self, Self::Spawned | Self::LeftToCaller | Self::Outlives)
-    }
-}
-
-/// What each function does with the closures and futures that it takes. `None` for any other parameter.
-#[derive(Default)]
-pub(super) struct Parameters(RefCell<HashMap<FunctionId, Vec<Option<Fate>>>>);
 
 /// One body's spawns, and its closures and `async` blocks that may not finish, by the position of a token.
 #[derive(Default)]

@@ -1,16 +1,11 @@
 //! Searches the fields of the program's own types, at any depth.
 
-use std::cell::RefCell;
-
-use foldhash::{HashMap, HashSet};
+use foldhash::HashSet;
 use syn::Item;
 
+use super::known::Fields;
 use super::scope::{Scope, Types};
 use crate::source::ItemPath;
-
-/// The greatest answer to one question among the fields of each type. Most functions share a few types.
-#[derive(Default)]
-pub(super) struct Fields<Answer>(RefCell<HashMap<ItemPath, Answer>>);
 
 impl<Answer: Copy + Default + Ord> Fields<Answer> {
     /// The greatest answer for these types and their fields. `ask` must be the same in each call.

@@ -7,10 +7,8 @@ use std::slice;
 use foldhash::{HashMap, HashSet};
 use syn::Item;
 
-use super::closures::Parameters;
-use super::fields::Fields;
-use super::layers::{TaskLocal, task_locals};
-use crate::model::completion::Connection;
+use super::known::Known;
+use super::task_locals::task_locals;
 use crate::source::{
     Function, FunctionId, FunctionKind, ItemPath, ModuleId, Source, last_word, name_of, words,
 };
@@ -47,17 +45,6 @@ pub(super) struct Index<'a> {
     modules: HashSet<&'a str>,
     /// The names of all functions and aliases.
     names: HashSet<&'a str>,
-}
-
-/// What has been found out about types and callees, for all bodies.
-#[derive(Default)]
-pub(super) struct Known {
-    pub(super) connections: Fields<Connection>,
-    pub(super) pools: Fields<bool>,
-    pub(super) local_errors: Fields<bool>,
-    pub(super) prepared_statements: Fields<bool>,
-    pub(super) task_locals: Vec<TaskLocal>,
-    pub(super) parameters: Parameters,
 }
 
 impl<'a> Index<'a> {

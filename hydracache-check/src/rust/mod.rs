@@ -2,7 +2,7 @@
 //!
 //! | file | job |
 //! |---|---|
-//! | `index.rs` | looks up functions and types |
+//! | `index.rs`, `known.rs` | looks up functions and types, and keeps the answers about them |
 //! | `scope.rs` | the variables of one function, and their declared types |
 //! | `expression_types.rs` | the type of an expression |
 //! | `callees.rs` | which functions a call means |
@@ -14,7 +14,7 @@
 //! | `manual_invalidations.rs` | what a manual invalidation covers |
 //! | `fields.rs` | what the program's types contain |
 //! | `connections.rs`, `borrows.rs`, `unknown_connections.rs`, `transactions.rs` | who has a transaction, and who commits it |
-//! | `layers/` | which handler may have a layer's transaction |
+//! | `layers/`, `task_locals.rs` | which handler may have a layer's transaction |
 //! | `tasks.rs`, `closures.rs` | which code runs apart from its function |
 //! | `execution.rs` | whether a function runs its statements |
 //! | `body/` | walks a body, and asks the others |
@@ -30,12 +30,14 @@ mod execution;
 mod expression_types;
 mod fields;
 mod index;
+mod known;
 mod layers;
 mod lists;
 mod manual_invalidations;
 mod picks;
 mod scope;
 mod strings;
+mod task_locals;
 mod tasks;
 mod text;
 mod transactions;

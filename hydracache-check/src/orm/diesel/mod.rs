@@ -12,7 +12,7 @@ use super::findings::Part;
 use super::flow::{Call, Flow, Method, Orm};
 use super::value::{Column, TableId, Value, Verb};
 use crate::model::effects::ALL;
-use crate::source::{Function, FunctionKind, ItemPath};
+use crate::source::{Function, FunctionKind, ItemPath, last_word};
 
 /// Whether it stands for a macro call that describes the schema.
 pub(super) fn is_declaration(function: &Function) -> bool {
@@ -62,13 +62,20 @@ impl Orm for Diesel {
     fn written_table(&self, flow: &mut Flow<'_>, given: &Value, _: Verb) -> Option<TableId> {
         if given.entity().is_some() { None } else { writes::table_of_target(flow, given) }
     }
-}
 
-/// The value of `alias!` as an expression.
-pub(super) fn alias(flow: &mut Flow<'_>, call: &syn::Macro) -> Option<Value> {
-    let aliases = table_macros::aliases(flow.catalog, flow.scope.module, call);
-    let mut values: Vec<_> = aliases.into_iter().map(|(_, table)| read_all(flow, table)).collect();
-    if values.len() > 1 { Some(Value::Tuple(values)) } else { values.pop() }
+    fn has_table(&self, catalog: &Catalog<'_>, value: &Value) -> bool {
+        row_table(catalog, value).is_some()
+    }
+
+    /// The value of `alias!` as an expression.
+    fn macro_call(&self, flow: &mut Flow<'_>, call: &syn::Macro) -> Option<Value> {
+        if last_word(&call.path) != "alias" {
+            return None;
+        }
+        let aliases = table_macros::aliases(flow.catalog, flow.scope.module, call);
+        let mut values: Vec<_> = aliases.into_iter().map(|(_, table)| read_all(flow, table)).collect();
+        if values.len() > 1 { Some(Value::Tuple(values)) } else { values.pop() }
+    }
 }
 
 /// A column, or a table as an `Entity`.

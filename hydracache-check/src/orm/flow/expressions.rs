@@ -4,7 +4,6 @@ use syn::visit::{self, Visit};
 use syn::{Expr, Lit};
 
 use super::{Flow, Usage};
-use crate::orm::sea;
 use crate::orm::value::Value;
 use crate::source::{FunctionKind, ungrouped, words};
 
@@ -185,10 +184,11 @@ impl Flow<'_> {
         let rest = literal.rest.as_ref().map_or(Value::Nothing, |rest| self.value(rest));
         let path = words(&literal.path);
         self.resolve(&path);
-        match self.catalog.value_of_name(self.scope, &path) {
-            Value::Active(model) => sea::active_literal(self, model, literal, &rest),
-            declared => declared,
-        }
+        let declared = self.catalog.value_of_name(self.scope, &path);
+        self.orms
+            .iter()
+            .find_map(|orm| orm.struct_literal(self, &declared, literal, &rest))
+            .unwrap_or(declared)
     }
 }
 

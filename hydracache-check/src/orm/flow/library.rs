@@ -2,6 +2,7 @@
 
 use super::Flow;
 use super::call_site::{Call, Method};
+use crate::orm::catalog::Catalog;
 use crate::orm::value::{TableId, Value, Verb};
 use crate::source::ItemPath;
 
@@ -17,6 +18,28 @@ pub(crate) trait Orm {
     /// Whether the first argument is the receiver, as in `RunQueryDsl::execute(statement, connection)`.
     fn is_method_call(&self, call: &Call<'_>) -> bool;
 
+    /// Whether the value's type stands for a table or its rows.
+    fn has_table(&self, catalog: &Catalog<'_>, value: &Value) -> bool;
+
     /// The table that a generic helper changes if it gets this value.
     fn written_table(&self, flow: &mut Flow<'_>, given: &Value, verb: Verb) -> Option<TableId>;
+
+    fn field(&self, _flow: &mut Flow<'_>, _owner: &Value, _name: &str) -> Option<Value> {
+        None
+    }
+
+    /// `rest` is the value after `..`.
+    fn struct_literal(
+        &self,
+        _flow: &mut Flow<'_>,
+        _declared: &Value,
+        _literal: &syn::ExprStruct,
+        _rest: &Value,
+    ) -> Option<Value> {
+        None
+    }
+
+    fn macro_call(&self, _flow: &mut Flow<'_>, _call: &syn::Macro) -> Option<Value> {
+        None
+    }
 }

@@ -1,7 +1,6 @@
 //! Macro calls that were not expanded.
 
 use super::Flow;
-use crate::orm::diesel;
 use crate::orm::value::Value;
 use crate::source::{FunctionKind, last_word, macro_contents};
 
@@ -9,9 +8,7 @@ impl Flow<'_> {
     pub(super) fn macro_call(&mut self, call: &syn::Macro) -> Value {
         let name = last_word(&call.path);
         self.move_to(call.bang_token.span);
-        if name == "alias"
-            && let Some(value) = diesel::alias(self, call)
-        {
+        if let Some(value) = self.orms.iter().find_map(|orm| orm.macro_call(self, call)) {
             return value;
         }
         let (statements, unread) = macro_contents(call);

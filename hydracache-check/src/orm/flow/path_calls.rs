@@ -5,7 +5,6 @@ use syn::Expr;
 use super::expressions::full_words;
 use super::{Call, Flow, Method, Usage};
 use crate::orm::catalog::{Callee, type_arguments};
-use crate::orm::table_of_row;
 use crate::orm::trace::Seen;
 use crate::orm::value::{Value, WriteId};
 
@@ -88,7 +87,7 @@ impl Flow<'_> {
         // The call graph knows all other calls, but neither the types of rows nor the code in attributes.
         for callee in &callees {
             let owner = callee.owner.as_ref().unwrap_or(&Value::Unknown);
-            if self.scopes > 0 || table_of_row(self.catalog, owner).is_some() {
+            if self.scopes > 0 || self.orms.iter().any(|orm| orm.has_table(self.catalog, owner)) {
                 self.callees.certain.insert(callee.id);
             }
         }

@@ -3,7 +3,6 @@
 use syn::{Expr, Member, Pat};
 
 use super::Flow;
-use crate::orm::sea;
 use crate::orm::value::{ActiveModel, Equality, Operand, Origin, Value};
 use crate::source::{name_of, words};
 
@@ -119,7 +118,9 @@ impl Flow<'_> {
                 None if *member == Member::from(0) => owner.clone(),
                 None => self.catalog.content_of(owner).map_or(Value::Unknown, |own| self.field(own, member)),
             },
-            (_, Member::Named(name)) => sea::field(self, owner, &name_of(name)),
+            (_, Member::Named(name)) => {
+                self.orms.iter().find_map(|orm| orm.field(self, owner, &name_of(name))).unwrap_or_default()
+            }
             _ => Value::Unknown,
         }
     }

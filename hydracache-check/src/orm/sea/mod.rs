@@ -11,7 +11,6 @@ mod routes;
 mod sea_query;
 mod writes;
 
-pub(super) use self::active_models::active_literal;
 pub(super) use self::entities::declare_entities;
 pub(super) use self::hooks::{declare_hooks, is_hook};
 pub(super) use self::migrations::{declare_migrations, has_migrations};
@@ -73,6 +72,10 @@ impl Orm for SeaOrm {
         }
     }
 
+    fn has_table(&self, _catalog: &Catalog<'_>, value: &Value) -> bool {
+        value.entity().is_some()
+    }
+
     fn written_table(&self, flow: &mut Flow<'_>, given: &Value, verb: Verb) -> Option<TableId> {
         let table = match given {
             // Such a model may also write its related rows.
@@ -86,17 +89,29 @@ impl Orm for SeaOrm {
         hooks::run(flow, table, if verb == Verb::Delete { "delete" } else { "save" });
         Some(table)
     }
-}
 
-/// A field of the `COLUMN` constant, or of an active model.
-pub(super) fn field(flow: &mut Flow<'_>, owner: &Value, name: &str) -> Value {
-    match owner {
-        Value::TypedColumns(table) => return column(flow.catalog, *table, name),
-        // Any access may set the field, as `model.name.set_if_not_equals(..)` does.
-        Value::Active(model) => active_models::set_field(flow, model.table, name),
-        _ => {}
+    fn field(&self, flow: &mut Flow<'_>, owner: &Value, name: &str) -> Option<Value> {
+        match owner {
+            Value::TypedColumns(table) => Some(column(flow.catalog, *table, name)),
+            Value::Active(model) => {
+                // Any access may set the field, as `model.name.set_if_not_equals(..)` does.
+                active_models::set_field(flow, model.table, name);
+                Some(Value::Unknown)
+            }
+            _ => None,
+        }
     }
-    Value::Unknown
+
+    fn struct_literal(
+        &self,
+        flow: &mut Flow<'_>,
+        declared: &Value,
+        literal: &syn::ExprStruct,
+        rest: &Value,
+    ) -> Option<Value> {
+        let Value::Active(model) = declared else { return None };
+        Some(active_models::active_literal(flow, *model, literal, rest))
+    }
 }
 
 fn item_at(catalog: &Catalog<'_>, path: &[String]) -> Option<Value> {

@@ -19,7 +19,7 @@ use crate::source::{
 use crate::sql::{Fetched, Returned};
 
 /// Notes in each run which of its outcomes and parameters the function returns.
-pub(super) fn add_result(scope: &Scope, runs: &mut Runs) {
+pub(in crate::rust) fn add_result(scope: &Scope, runs: &mut Runs, outcome: Option<&Outcome>) {
     let statements = &scope.function.body.stmts[..];
     let of_type = success_type(scope).and_then(|written| scope.type_of(scope.function.module, written));
     if let (Some(Stmt::Expr(tail, None)), Some(of_type)) = (statements.last(), of_type) {
@@ -27,14 +27,16 @@ pub(super) fn add_result(scope: &Scope, runs: &mut Runs) {
         let mut trace = Trace { scope, statements, runs };
         trace.add(returned, statements.len() - 1, &Part::Whole, Value::result(of_type));
     }
+    if let (Some(outcome), Some(call)) = (outcome, runs.returned_call)
+        && let Some((start, fetched)) = fetched_by(call, outcome, scope)
+        && let Some(run) = runs.only_run_at(start)
+    {
+        run.rows = Some(fetched);
+    }
 }
 
 /// The start of the query, and where its rows go, if the outcome's call runs a query of sqlx.
-pub(super) fn fetched_by<'a>(
-    call: &'a Expr,
-    outcome: &Outcome,
-    scope: &Scope<'a>,
-) -> Option<(&'a Expr, Fetched)> {
+fn fetched_by<'a>(call: &'a Expr, outcome: &Outcome, scope: &Scope<'a>) -> Option<(&'a Expr, Fetched)> {
     let Expr::MethodCall(call) = call else { return None };
     let methods = if outcome.is_list { &["fetch_all"][..] } else { &["fetch_one", "fetch_optional"] };
     let statements = &scope.function.body.stmts[..];

@@ -11,9 +11,7 @@ use syn::Expr;
 use syn::spanned::Spanned;
 
 use super::driver_parameters::{parameters_of, start_of};
-use super::result_of_write;
 use crate::model::bindings::{Arguments, Binding};
-use crate::model::outcome::Outcome;
 use crate::rust::callees::Usage;
 use crate::rust::scope::{Scope, Variable};
 use crate::source::FunctionId;
@@ -22,7 +20,7 @@ use crate::sql::{Bound, Fetched, Returned, Text};
 pub(in crate::rust) struct Runs<'a> {
     function: FunctionId,
     /// The call whose rows the function returns.
-    returned_call: Option<&'a Expr>,
+    pub(super) returned_call: Option<&'a Expr>,
     by_text: HashMap<String, Mentions>,
     /// How many runs it has noted.
     pub(in crate::rust) noted: usize,
@@ -47,7 +45,7 @@ pub(super) struct Run {
     /// The code of each parameter that is not an argument, by its position.
     refused: BTreeMap<usize, String>,
     pub(super) returned: Option<Returned>,
-    rows: Option<Fetched>,
+    pub(super) rows: Option<Fetched>,
 }
 
 impl<'a> Runs<'a> {
@@ -118,18 +116,12 @@ impl<'a> Runs<'a> {
         })
     }
 
+    pub(in crate::rust) fn is_empty(&self) -> bool {
+        self.by_text.values().all(|mentions| mentions.runs.is_empty())
+    }
+
     /// Gives each string what the function binds to it.
-    pub(in crate::rust) fn bind(mut self, texts: &mut [Text], scope: &Scope, outcome: Option<&Outcome>) {
-        if self.by_text.values().all(|mentions| mentions.runs.is_empty()) {
-            return;
-        }
-        result_of_write::add_result(scope, &mut self);
-        if let (Some(outcome), Some(call)) = (outcome, self.returned_call)
-            && let Some((start, fetched)) = result_of_write::fetched_by(call, outcome, scope)
-            && let Some(run) = self.only_run_at(start)
-        {
-            run.rows = Some(fetched);
-        }
+    pub(in crate::rust) fn bind(mut self, texts: &mut [Text]) {
         for text in &*texts {
             if let Some(mentions) = self.by_text.get_mut(&text.value) {
                 mentions.count += 1;

@@ -8,7 +8,7 @@ use syn::spanned::Spanned;
 use super::Body;
 use crate::model::completion::{Connection, Task};
 use crate::rust::callees::Usage;
-use crate::rust::closures::Fate;
+use crate::rust::known::Fate;
 use crate::rust::tasks::{commits_outer_transaction, has_call, is_worker_loop, may_be_worker_loop};
 use crate::vocabulary::drivers;
 

@@ -8,7 +8,7 @@ mod steps;
 use syn::visit::{self, Visit};
 use syn::{BinOp, Expr, Pat, Stmt};
 
-use super::arguments::{Runs, hides_result, outcome_of, returns_early};
+use super::arguments::{Runs, add_result, hides_result, outcome_of, returns_early};
 use super::callees::Usage;
 use super::closures::Closures;
 use super::execution;
@@ -102,7 +102,10 @@ impl<'a> Body<'a> {
     }
 
     fn into_effects(mut self, schema: &Schema) -> Effects {
-        self.runs.bind(&mut self.strings.texts, &self.scope, self.effects.outcome.as_ref());
+        if !self.runs.is_empty() {
+            add_result(&self.scope, &mut self.runs, self.effects.outcome.as_ref());
+            self.runs.bind(&mut self.strings.texts);
+        }
         self.strings.add_statements(&self.scope, schema, &mut self.effects);
         self.effects
     }

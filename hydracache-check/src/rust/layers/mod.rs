@@ -7,11 +7,11 @@ mod request_data;
 use syn::spanned::Spanned;
 use syn::{Expr, ExprMethodCall, FnArg, GenericArgument, Type};
 
-pub(super) use self::request_data::{TaskLocal, task_locals};
 use self::request_data::{ends_with_lookup, is_lookup};
 use super::arguments::{sqlx_name, start_of};
 use super::scope::{Scope, Types, Variable, has_type};
 use super::strings::function_called_by;
+use super::task_locals::TaskLocal;
 use crate::model::completion::{Connection, QueryOn, Shared};
 use crate::model::effects::Names;
 use crate::source::{ModuleId, Searchable, last_word, line_of, name_of, ungrouped};
