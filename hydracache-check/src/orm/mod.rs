@@ -19,7 +19,7 @@ use self::catalog::{Catalog, settings};
 use self::flow::{Flow, Orm};
 pub(crate) use self::proofs::drop_outdated;
 use self::spare_sql::has_spare_sql;
-use self::value::Value;
+use self::value::{TableId, Value};
 use crate::model::completion::Execution;
 use crate::model::effects::Effects;
 use crate::schema::Schema;
@@ -89,6 +89,11 @@ pub(crate) fn read(source: &Source, schema: &mut Schema, effects: &mut [Effects]
     }
 }
 
+/// The table that a type of either ORM stands for, or whose rows it holds.
+fn table_of_row(catalog: &Catalog<'_>, row: &Value) -> Option<TableId> {
+    row.entity().or_else(|| diesel::row_table(catalog, row))
+}
+
 /// An entity's name need not be like that of its table, as with `oven` for the rows of `kilns`.
 fn declare_entity_tables(catalog: &Catalog<'_>, schema: &mut Schema) {
     for (module, item) in catalog.source.items() {
@@ -98,7 +103,7 @@ fn declare_entity_tables(catalog: &Catalog<'_>, schema: &mut Schema) {
         }
         let path = catalog.source.path_in(module, &name_of(&item.ident));
         let row = catalog.type_at(&path).unwrap_or_default();
-        if let Some(table) = row.entity().or_else(|| diesel::row_table(catalog, &row)) {
+        if let Some(table) = table_of_row(catalog, &row) {
             schema.entity_tables.insert(path, catalog.tables[table].name.clone());
         }
     }

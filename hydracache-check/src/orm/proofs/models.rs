@@ -7,8 +7,8 @@ use super::filters::columns_of;
 use super::query_ids::{Clause, takes_first};
 use super::{Columns, Given, Prover};
 use crate::model::effects::ALL;
-use crate::orm::diesel::row_table;
 use crate::orm::sea::sql_name;
+use crate::orm::table_of_row;
 use crate::orm::value::{TableId, Value};
 use crate::source::variables::{Mention, only_reads};
 use crate::source::{Adapter, last_word, name_of, words, wrapped_in};
@@ -104,8 +104,7 @@ impl<'a> Prover<'a> {
             };
         }
         let (path, _) = self.operand(start)?.row.as_ref()?;
-        let row = self.catalog.type_at(path)?;
-        let is_of_table = row.entity().or_else(|| row_table(self.catalog, &row)) == Some(table);
+        let is_of_table = table_of_row(self.catalog, &self.catalog.type_at(path)?) == Some(table);
         let key = self.catalog.tables[table].key.iter().cloned().zip(self.key_of_argument(start)?);
         is_of_table.then(|| Model { row: key.collect(), set: Columns::new(), is_complete: true })
     }

@@ -29,6 +29,5 @@ mod runs;
 pub(super) use self::driver_parameters::{is_future_of_sqlx, sqlx_name, start_of};
 pub(super) use self::last_writes::returns_early;
 pub(super) use self::result_of_call::outcome_of;
-pub(super) use self::result_of_write::add_result;
-pub(super) use self::result_of_write::hides_result;
+pub(super) use self::result_of_write::{add_result, hides_result};
 pub(super) use self::runs::Runs;
