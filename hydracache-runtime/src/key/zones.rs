@@ -55,6 +55,14 @@ pub(super) fn write_type_mark(name: &str, write: &mut dyn FnMut(&str)) {
     write(")");
 }
 
+/// Splits off the mark of a zone, if `text` starts with one.
+pub(super) fn split_mark(text: &str) -> Option<(&str, &str)> {
+    if !text.starts_with(BEGIN) {
+        return None;
+    }
+    Some(text.split_at(text.find(END)? + END.len_utf8()))
+}
+
 /// Whether there may be entries that have this key with marks.
 #[inline]
 pub(crate) fn may_have_marks(key: &str) -> bool {

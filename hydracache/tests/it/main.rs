@@ -30,6 +30,7 @@ mod extra_loads;
 mod front_page;
 mod hedge;
 mod isolated;
+mod key_separators;
 mod key_types;
 mod lag;
 mod loaders;

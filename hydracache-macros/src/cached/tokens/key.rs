@@ -32,13 +32,13 @@ pub(crate) struct Written {
     pub(super) has_type_marks: bool,
 }
 
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 enum Part {
     /// Literal text.
     Raw(String),
     /// A reference to a value, which becomes one escaped segment.
     Segment(TokenStream, Span),
-    /// A statement that writes the name of a type, or a placeholder of a tag.
+    /// A statement that writes the name of a type, a placeholder of a tag, or a value with its separator.
     Statement(TokenStream),
 }
 
@@ -91,6 +91,28 @@ fn statements(parts: &[Part]) -> TokenStream {
     }
     statements.extend((!text.is_empty()).then(|| raw(&text)));
     statements
+}
+
+/// The parts of a key's template, changed so that no two calls give the same text. No value contains a `:`,
+/// so only the placeholders without a `:` between them need that.
+fn with_separators(mut rest: &[Part]) -> Vec<Part> {
+    let mut parts = Vec::new();
+    loop {
+        let (part, taken) = match rest {
+            [] => return parts,
+            [Part::Segment(value, span), Part::Segment(..), ..] => (separated(value, "", *span), 1),
+            [Part::Segment(value, span), Part::Raw(text), Part::Segment(..), ..] if !text.contains(':') => {
+                (separated(value, text, *span), 2)
+            }
+            [part, ..] => (part.clone(), 1),
+        };
+        parts.push(part);
+        rest = &rest[taken..];
+    }
+}
+
+fn separated(value: &TokenStream, separator: &str, span: Span) -> Part {
+    Part::Statement(quote_spanned!(generated(span)=> __key.push_separated(#value, #separator);))
 }
 
 /// A statement that writes literal text.
@@ -327,11 +349,17 @@ impl<'a> Segments<'a> {
             Ok(pieces) => pieces,
             Err(error) => return errors.push(error),
         };
+        let start = self.written.parts.len();
         for piece in pieces {
             match piece {
                 Piece::Text(text) => self.written.parts.push(Part::Raw(text)),
                 Piece::Value(expr) => self.placeholder(expr, errors),
             }
+        }
+        // A tag must have the text that `format!` gives it. If two tags collide, that only costs a load.
+        if !self.is_tag {
+            let parts = self.written.parts.split_off(start);
+            self.written.parts.extend(with_separators(&parts));
         }
     }
 
