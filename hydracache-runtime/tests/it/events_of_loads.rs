@@ -269,9 +269,10 @@ proptest! {
                 Call::Advance => clock.advance(seconds(1)),
             }
         }
-        let received = kinds(&mut events);
-        let count = |kind: CacheEventKind| received.iter().filter(|other| **other == kind).count() as u64;
+        // The sweeper may publish an expiry at any time. With this order, each counted event is received.
         let stats = cache.stats();
+        let received = read_all(&mut events);
+        let count = |kind: CacheEventKind| received.iter().filter(|event| event.kind() == kind).count() as u64;
         assert_eq!(count(Hit), stats.hits);
         assert_eq!(count(Miss), stats.misses);
         assert_eq!(count(LoadStarted), stats.loads);
@@ -279,6 +280,8 @@ proptest! {
         assert_eq!(count(LoadSucceeded), stats.loads - stats.load_failures);
         // In this program every stale value is returned because of an error.
         assert_eq!(count(StaleServed), stats.stale_on_error_served);
-        assert_eq!(stats.events_published, received.len() as u64);
+        let published = usize::try_from(stats.events_published).unwrap();
+        let later = received.get(published..).expect("each counted event is received");
+        assert!(later.iter().all(|event| event.origin() == CacheEventOrigin::Sweep), "not counted: {later:?}");
     }
 }
