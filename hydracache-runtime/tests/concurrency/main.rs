@@ -1,4 +1,6 @@
 //! The engine's guarantees under concurrency: no stale values, one load per key, no deadlocks, no leaks.
+//!
+//! The long races need the feature `slow-tests`.
 
 #![allow(clippy::unwrap_used, reason = "a test that unwraps what is not there has failed")]
 
@@ -12,5 +14,6 @@ mod hot_caches;
 mod interleavings;
 mod leases;
 mod single_flight;
+#[cfg(feature = "slow-tests")]
 mod staleness;
 mod tier_waits;

@@ -27,6 +27,7 @@ async fn each_stored_value_is_either_live_or_evicted() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "slow-tests"), ignore = "a long race")]
 fn evictions_are_counted_exactly_under_concurrency() {
     const THREADS: u64 = 4;
     const EACH: u64 = 20_000;

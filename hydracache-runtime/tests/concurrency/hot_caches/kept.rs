@@ -34,6 +34,7 @@ fn dropping_the_cache_drops_its_values() {
 /// More threads than tables read, invalidate and evict. Each read must be as new as the last invalidation
 /// that had returned.
 #[test]
+#[cfg_attr(not(feature = "slow-tests"), ignore = "a long race")]
 fn threads_that_share_tables_get_nothing_stale_and_leave_nothing_behind() {
     let (reader, alive) = (Reader::new(64), Arc::new(()));
     let rows: Vec<[AtomicU64; 2]> = (0..128).map(|_| Default::default()).collect();

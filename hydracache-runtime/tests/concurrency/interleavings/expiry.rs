@@ -75,6 +75,7 @@ async fn a_sweep_during_a_load_does_not_remove_the_loaded_value() {
 /// The removal of an expired entry and the put of a fresh one happen concurrently. A removal by key, instead
 /// of by entry, would sometimes remove the fresh entry.
 #[test]
+#[cfg_attr(not(feature = "slow-tests"), ignore = "a long race")]
 fn removing_an_expired_entry_never_removes_its_successor() {
     const ROUNDS: u64 = 20_000;
     for eviction in EVICTIONS {
