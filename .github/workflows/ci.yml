@@ -62,7 +62,8 @@ jobs:
         with:
           save-if: ${{ github.ref == 'refs/heads/main' }}
       - run: cargo check --locked --all-features --workspace --lib --exclude hydracache-examples --exclude hydracache-system-tests
-      - run: cargo xtask test --quick
+      # Many shells export this variable, so the README's tests must pass with it.
+      - run: RUST_BACKTRACE=1 cargo xtask test --quick
       - run: cargo test --locked --package hydracache-ui-tests
       # A new compiler must not warn about generated code.
       - run: .ci/check-packages readme

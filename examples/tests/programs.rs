@@ -4,7 +4,7 @@ mod guide;
 
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::TcpStream;
-use std::process::{Command, Stdio};
+use std::process::Stdio;
 
 /// Runs a program without arguments.
 fn assert_last_line(program: &str, last: &str) {
@@ -12,8 +12,10 @@ fn assert_last_line(program: &str, last: &str) {
 }
 
 fn assert_last_line_with_arguments(program: &str, arguments: &[&str], last: &str) {
-    let output =
-        Command::new(program).args(arguments).output().unwrap_or_else(|error| panic!("{program}: {error}"));
+    let output = test_tools::child::command(program)
+        .args(arguments)
+        .output()
+        .unwrap_or_else(|error| panic!("{program}: {error}"));
     let (stdout, stderr) = (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
     assert!(output.status.success(), "{program} ended with {}:\n{stdout}\n{stderr}", output.status);
     assert_eq!(stdout.lines().last(), Some(last), "{program} printed:\n{stdout}");
@@ -69,7 +71,7 @@ fn duplicates_reads_a_file_again_only_after_a_change() {
     let (files, kept) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let write = |name, text| std::fs::write(files.path().join(name), text).unwrap();
     let with = |arguments: &[&str]| {
-        let mut program = Command::new(env!("CARGO_BIN_EXE_duplicates"));
+        let mut program = test_tools::child::command(env!("CARGO_BIN_EXE_duplicates"));
         let output = program
             .args(arguments)
             .current_dir(&files)
@@ -100,7 +102,7 @@ fn duplicates_reads_a_file_again_only_after_a_change() {
 fn graphql_makes_one_query_for_a_page_also_without_the_cache_on_request() {
     let program = env!("CARGO_BIN_EXE_graphql");
     assert_last_line(program, "graphql: 300 posts, 2 queries for 42 users");
-    let printed = Command::new(program)
+    let printed = test_tools::child::command(program)
         .envs([("HYDRACACHE_ENABLED", "false"), ("HYDRACACHE_FUNCTIONS__USERS__BATCH_WHEN_OFF", "true")])
         .output()
         .unwrap()
@@ -149,8 +151,11 @@ fn diesel_sqlite() {
 
 #[test]
 fn actuator() {
-    let mut server =
-        Command::new(env!("CARGO_BIN_EXE_actuator")).arg("0").stdout(Stdio::piped()).spawn().unwrap();
+    let mut server = test_tools::child::command(env!("CARGO_BIN_EXE_actuator"))
+        .arg("0")
+        .stdout(Stdio::piped())
+        .spawn()
+        .unwrap();
     let mut line = String::new();
     BufReader::new(server.stdout.take().unwrap()).read_line(&mut line).unwrap();
     let host = line.strip_prefix("http://").unwrap().split('/').next().unwrap();
@@ -176,7 +181,7 @@ fn airports_runs_with_the_arguments_of_the_readme() {
     assert_eq!(lines.clone().count(), 3);
     for line in lines {
         let (before, arguments) = line.split('#').next().unwrap().split_once("cargo demo ").unwrap();
-        let mut program = Command::new(env!("CARGO_BIN_EXE_airports"));
+        let mut program = test_tools::child::command(env!("CARGO_BIN_EXE_airports"));
         program
             .envs(before.split(' ').filter_map(|word| word.split_once('=')))
             .args(arguments.split_whitespace());

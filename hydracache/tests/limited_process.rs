@@ -4,7 +4,6 @@
 #![allow(clippy::unwrap_used, reason = "a test may unwrap")]
 
 use std::hint::black_box;
-use std::process::Command;
 
 use hydracache::{MAX_KEY_BYTES, cached};
 use libtest_mimic::{Arguments, Failed, Trial};
@@ -46,7 +45,7 @@ fn main() {
 }
 
 fn run_in_child(test: &Test) -> Result<(), Failed> {
-    let output = Command::new("sh")
+    let output = test_tools::child::command("sh")
         .args(["-c", &format!(r#"{} && exec "$0""#, test.limits)])
         .arg(std::env::current_exe()?)
         .env(CHOSEN, test.name)

@@ -34,12 +34,24 @@ pub(crate) fn run() -> anyhow::Result<()> {
         let of_models = scope.spawn(models::run_when_idle);
         let of_pairs = scope.spawn(|| run_pairs_when_idle(&xtask));
         run.tests("tests", || run_tests(with(&servers, all_tests()?)))?;
+        // These have run above, so they do not count again.
+        run.step("tests with backtraces", run_with_backtraces)?;
         run.step("earlier examples", || examples::run_small(on_workspace(&["test", "--tests", "--no-run"])))?;
         run.tests("documentation tests", || run_tests(with(&servers, documentation_tests())))?;
         run.step("rest of the pairs", || show(&of_pairs.join().expect("starting xtask does not panic")?))?;
         run.tests("rest of the models", || of_models.join().expect("starting cargo does not panic"))
     })?;
     run.finish();
+    Ok(())
+}
+
+/// Repeats the tests that compare what a child prints. Many shells export `RUST_BACKTRACE=1`, but `.ci/run`
+/// switches it off.
+fn run_with_backtraces() -> anyhow::Result<()> {
+    let mut command = on_workspace(&["test", "--test=it"]);
+    command.args(["--", "--quiet", "editing::", "layouts::", "messages::", "warnings::"]);
+    command.env("RUST_BACKTRACE", "1");
+    ensure!(run_tests(command)?.passed > 0, "no test has one of these names");
     Ok(())
 }
 

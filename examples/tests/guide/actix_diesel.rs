@@ -148,7 +148,7 @@ async fn no_answer_is_stale_and_the_tier_never_fails() {
     let mut processes = [(); 2].map(|()| Process::start(&database, &redis));
     let urls = processes.each_ref().map(|process| process.url.clone());
     let checker = Arc::new(Checker {
-        client: Client::builder().pool_max_idle_per_host(0).build().unwrap(),
+        client: Client::builder().pool_max_idle_per_host(0).no_proxy().build().unwrap(),
         urls,
         writes: Mutex::default(),
     });

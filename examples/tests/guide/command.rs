@@ -2,7 +2,6 @@
 
 use std::fs;
 use std::path::Path;
-use std::process::Command;
 
 use hydracache::{DiskTier, HydraCache, Runtime, cached};
 
@@ -11,7 +10,7 @@ use super::{blocks, code, replay};
 const PAGE: &str = include_str!("../../../docs/guide/disk.md");
 
 fn words(folder: &Path, arguments: &[&str]) -> String {
-    let mut program = Command::new(env!("CARGO_BIN_EXE_words"));
+    let mut program = test_tools::child::command(env!("CARGO_BIN_EXE_words"));
     program.args(arguments).current_dir(folder).env("WORDS_CACHES__DEFAULT__DISK", folder.join("values"));
     let output = program.output().unwrap();
     assert!(output.status.success() && output.stderr.is_empty(), "{output:?}");

@@ -1,7 +1,5 @@
 //! The page on HTTP calls shows the code and the output of the example `api_client`.
 
-use std::process::Command;
-
 use super::{assert_contains_blocks, blocks};
 
 const PAGE: &str = include_str!("../../../docs/guide/http.md");
@@ -18,7 +16,7 @@ fn the_code_of_the_page_is_that_of_the_example() {
 
 #[test]
 fn the_server_gets_the_requests_that_the_page_shows() {
-    let output = Command::new(env!("CARGO_BIN_EXE_api_client")).output().unwrap();
+    let output = test_tools::child::command(env!("CARGO_BIN_EXE_api_client")).output().unwrap();
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
     assert_eq!(String::from_utf8(output.stdout).unwrap(), blocks(PAGE, "text")[0]);
 }

@@ -47,7 +47,7 @@ impl Checkout {
     }
 
     fn command(&self, mode: &str, checks: usize) -> Command {
-        let mut command = Command::new(env::current_exe().expect("the test's path"));
+        let mut command = test_tools::child::this_program();
         command.args(["--exact", "editing::child", "--nocapture"]).env(CHECKS, checks.to_string());
         command.env("HYDRACACHE_CHECK", mode).env("CARGO_MANIFEST_DIR", self.project.path());
         command.stdout(Stdio::null()).stderr(Stdio::piped());

@@ -1,7 +1,5 @@
 //! Which files and items are read.
 
-use std::process::Command;
-
 use crate::project::{Project, assert_cases, assert_contains, failures, pairs, program};
 
 fn write(name: &str) -> String {
@@ -107,8 +105,8 @@ const IN_CHILD: &str = "HYDRACACHE_CHECK_TEST_CHILD";
 
 /// Runs one of these tests as if it belonged to another package. Returns its stdout and its stderr.
 fn run_in_child(test: &str, package: &std::path::Path) -> [String; 2] {
-    let mut command = Command::new(std::env::current_exe().expect("the test's path"));
-    command.arg(test).env(IN_CHILD, "1").env("CARGO_MANIFEST_DIR", package).env_remove("RUST_TEST_NOCAPTURE");
+    let mut command = test_tools::child::this_program();
+    command.arg(test).env(IN_CHILD, "1").env("CARGO_MANIFEST_DIR", package);
     let output = command.output().expect("the test starts");
     [output.stdout, output.stderr].map(|bytes| String::from_utf8_lossy(&bytes).into_owned())
 }

@@ -1,7 +1,7 @@
 //! Errors and warnings name the server and the cause that an operator must look at.
 
 use std::io::{BufRead, BufReader, Lines};
-use std::process::{Child, ChildStderr, Command, Stdio};
+use std::process::{Child, ChildStderr, Stdio};
 use std::sync::Arc;
 use std::{env, thread};
 
@@ -31,7 +31,7 @@ struct Service(Child, Lines<BufReader<ChildStderr>>);
 
 impl Service {
     fn start(url: &str) -> Self {
-        let mut command = Command::new(env::current_exe().unwrap());
+        let mut command = test_tools::child::this_program();
         command.args(["--exact", "causes::service", "--nocapture"]).env(SERVICE, url);
         let mut child = command.stdout(Stdio::null()).stderr(Stdio::piped()).spawn().unwrap();
         let log = BufReader::new(child.stderr.take().unwrap()).lines();

@@ -1,6 +1,5 @@
 //! A process that invalidates once and exits, while it is still connecting.
 
-use std::process::Command;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -39,7 +38,7 @@ fn job() {
 
 /// Returns its log.
 fn run_job(url: &str, login_seconds: u64, prefix: &str) -> String {
-    let mut job = Command::new(env::current_exe().unwrap());
+    let mut job = test_tools::child::this_program();
     job.args(["--exact", "short_jobs::job", "--nocapture"])
         .env(JOB, format!("{url} {login_seconds} {prefix}"));
     let output = job.output().unwrap();

@@ -1,6 +1,5 @@
 //! Servers with TLS.
 
-use std::process::Command;
 use std::sync::Arc;
 
 use hydracache_cluster::{RedisServer, RedisTier};
@@ -197,7 +196,7 @@ fn a_system_without_authorities_is_told_to_install_them() {
     let Some((server, port)) = encrypted_server(&Authority::new()) else { return };
     let empty = tempfile::tempdir().unwrap();
     let answer_with = |trusted: &str| {
-        let mut process = Command::new(std::env::current_exe().unwrap());
+        let mut process = test_tools::child::this_program();
         process.args(["--exact", "tls::in_slim_image", "--nocapture"]);
         process.env(IN_SLIM_IMAGE, format!("rediss://127.0.0.1:{port}"));
         process.env("SSL_CERT_FILE", server.folder.path().join(trusted)).env("SSL_CERT_DIR", empty.path());

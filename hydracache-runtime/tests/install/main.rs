@@ -5,7 +5,6 @@
 
 use std::convert::Infallible;
 use std::env;
-use std::process::Command;
 
 use hydracache_runtime::codegen::probes::*;
 use hydracache_runtime::codegen::{
@@ -34,7 +33,7 @@ fn alone_with(test: &str, variables: &[(&str, &str)], body: fn()) {
     if env::var(CHILD).is_ok_and(|name| name == test) {
         return body();
     }
-    let output = Command::new(env::current_exe().unwrap())
+    let output = test_tools::child::this_program()
         .args([test, "--exact", "--nocapture", "--test-threads=1"])
         .env(CHILD, test)
         .envs(variables.iter().copied())

@@ -1,10 +1,10 @@
 //! Buses that own a tokio runtime, which must not be dropped inside an async task. Also the case that a cache
 //! cannot start the thread of its bus.
 
+#[cfg(target_os = "linux")]
+use std::env;
 use std::sync::Arc;
 use std::thread;
-#[cfg(target_os = "linux")]
-use std::{env, process::Command};
 
 use async_trait::async_trait;
 use hydracache_runtime::{
@@ -125,7 +125,7 @@ fn building_a_cache_is_an_error_if_its_bus_thread_cannot_be_started() {
     // A thread with a stack larger than the memory cannot be started. With one test thread, tests run on the
     // main thread.
     let this = "bus_with_a_runtime::building_a_cache_is_an_error_if_its_bus_thread_cannot_be_started";
-    let mut alone = Command::new(env::current_exe().unwrap());
+    let mut alone = test_tools::child::this_program();
     alone.args([this, "--exact", "--nocapture", "--test-threads=1"]);
     alone.env("RUST_MIN_STACK", (1_u64 << 50).to_string()).env(WITHOUT_THREADS, "1");
     let output = alone.output().unwrap();

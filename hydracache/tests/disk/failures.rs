@@ -3,7 +3,6 @@
 use std::fs::{self, File, Permissions};
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
-use std::process::Command;
 
 use hydracache::{DiskTier, ErrorKind, cached};
 use tempfile::tempdir;
@@ -118,7 +117,7 @@ fn writes_that_fail_as_on_a_full_disk_fail_no_call() {
     let folder = tempdir().unwrap();
     run(&folder, || version(0));
     // No byte can be written beyond the first block of any file.
-    let mut limited = Command::new("sh");
+    let mut limited = test_tools::child::command("sh");
     limited
         .args(["-c", r#"trap "" XFSZ; ulimit -f 1; exec "$0" "$@""#])
         .arg(std::env::current_exe().unwrap());

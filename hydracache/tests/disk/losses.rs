@@ -2,7 +2,6 @@
 
 use std::fs::File;
 use std::path::Path;
-use std::process::Command;
 
 use hydracache::{DiskTier, cached};
 use tempfile::tempdir;
@@ -60,7 +59,7 @@ fn a_large_value_that_was_just_read_outlasts_small_old_ones() {
 }
 
 fn assert_passes_with_limit(limit: &str, folder: &Path) {
-    let mut limited = Command::new("sh");
+    let mut limited = test_tools::child::command("sh");
     limited.args(["-c", &format!(r#"ulimit {limit}; exec "$0" "$@""#)]).arg(std::env::current_exe().unwrap());
     assert_passes(in_role(limited, "limited", folder));
 }

@@ -71,7 +71,7 @@ pub(crate) fn bytes_on_disk(folder: &Path) -> u64 {
 
 /// Starts the current test again. There, [`role`] returns `role` and `folder`.
 pub(crate) fn process(role: &str, folder: impl AsRef<Path>) -> Command {
-    in_role(Command::new(env::current_exe().unwrap()), role, folder.as_ref())
+    in_role(test_tools::child::this_program(), role, folder.as_ref())
 }
 
 /// A copy of this program in `folder`. It does not run as root, whom permissions do not stop.
@@ -79,7 +79,7 @@ pub(crate) fn unprivileged(folder: &Path) -> Command {
     let program = folder.join("program");
     // Not `fs::copy`: a process that another test starts could inherit the open file, which then cannot run.
     assert!(Command::new("cp").arg(env::current_exe().unwrap()).arg(&program).status().unwrap().success());
-    let mut command = Command::new(&program);
+    let mut command = test_tools::child::command(&program);
     if program.metadata().unwrap().uid() == 0 {
         command.uid(NOBODY).gid(NOBODY).current_dir("/");
     }

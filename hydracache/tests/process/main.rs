@@ -28,7 +28,7 @@ fn in_own_process(name: &str, variables: &[(&str, &str)], test: impl FnOnce()) {
     if env::var_os(CHILD).is_some() {
         return test();
     }
-    let mut command = Command::new(env::current_exe().unwrap());
+    let mut command = test_tools::child::this_program();
     let output = command
         .args(["--exact", name, "--nocapture"])
         .env(CHILD, "1")

@@ -2,6 +2,7 @@
 
 #![allow(clippy::unwrap_used, reason = "a test that panics fails")]
 
+pub mod child;
 pub mod compile_fail;
 #[cfg(feature = "tracing")]
 pub mod log;

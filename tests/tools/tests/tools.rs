@@ -1,9 +1,7 @@
 //! The tools that decide whether other tests fail.
 
-use std::process::Command;
-
 use test_tools::compile_fail::lost_errors;
-use test_tools::servers;
+use test_tools::{child, servers};
 
 #[test]
 fn another_compiler_may_change_its_own_words_but_not_our_messages_or_the_codes() {
@@ -41,10 +39,31 @@ fn a_missing_server_is_reported_or_fails_the_test() {
         ("MYSQL", Some(ci), false),
     ] {
         let variable = format!("HYDRACACHE_TEST_{server}");
-        let mut test = Command::new(std::env::current_exe().unwrap());
+        let mut test = child::this_program();
         test.arg("a_missing_server").env_remove(&variable).env_remove(xtask.0).env_remove(ci.0);
         let output = test.envs(demand).env("MISSING_SERVER", &variable).output().unwrap();
         let is_reported = String::from_utf8_lossy(&output.stderr).contains(&format!("lacks {variable}"));
         assert_eq!((output.status.success(), is_reported), (is_skipped, is_skipped), "{server}, {demand:?}");
+    }
+}
+
+#[test]
+fn a_child_gets_the_servers_but_no_other_variable_of_the_shell() {
+    let of_shell =
+        ["RUST_BACKTRACE", "RUST_LIB_BACKTRACE", "http_proxy", "CARGO_TARGET_DIR", "HYDRACACHE_AUDIT"];
+    let run = |role: &str, variables: &[&str]| {
+        let mut test = child::this_program();
+        test.arg("a_child_gets").env("ROLE", role).envs(variables.iter().map(|name| (name, "1")));
+        let output = test.output().unwrap();
+        assert!(String::from_utf8_lossy(&output.stdout).contains("ok. 1 passed"), "{output:?}");
+    };
+    let is_set = |name| std::env::var_os(name).is_some();
+    match std::env::var("ROLE").as_deref() {
+        Ok("child") => {
+            assert_eq!(of_shell.map(is_set), [false; 5]);
+            assert!(is_set("HYDRACACHE_TEST_REDIS") && is_set("PATH"));
+        }
+        Ok("test in a shell") => run("child", &[]),
+        _ => run("test in a shell", &[&of_shell[..], &["HYDRACACHE_TEST_REDIS"]].concat()),
     }
 }

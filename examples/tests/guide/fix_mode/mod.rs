@@ -1,7 +1,6 @@
 //! The page on the fix mode. `src` has the page's program after each step.
 
 use std::path::Path;
-use std::process::Command;
 use std::time::SystemTime;
 use std::{env, fs, panic};
 
@@ -117,7 +116,7 @@ fn fix(step: &str, program: &str, allowed: &str) -> (String, String) {
         // The fix mode refuses a file that is newer than the test.
         fs::File::options().write(true).open(path).unwrap().set_modified(SystemTime::UNIX_EPOCH).unwrap();
     }
-    let mut child = Command::new(env::current_exe().unwrap());
+    let mut child = test_tools::child::this_program();
     child.args(["--exact", "guide::fix_mode::the_fix_mode_answers_as_the_page_shows"]).current_dir(&package);
     child.env(ALLOWED, allowed).env("HYDRACACHE_CHECK", "fix").env("CARGO_MANIFEST_DIR", package.path());
     let output = child.output().unwrap();

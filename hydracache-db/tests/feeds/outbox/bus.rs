@@ -80,7 +80,7 @@ async fn a_database_without_an_outbox_is_an_error() {
 #[tokio::test]
 async fn with_caching_switched_off_the_bus_starts_without_its_database() {
     if std::env::var_os("HYDRACACHE_ENABLED").is_none() {
-        let mut again = std::process::Command::new(std::env::current_exe().unwrap());
+        let mut again = test_tools::child::this_program();
         again.arg("the_bus_starts_without_its_database").env("HYDRACACHE_ENABLED", "false");
         let output = String::from_utf8(again.output().unwrap().stdout).unwrap();
         assert!(output.contains("ok. 1 passed"), "{output}");

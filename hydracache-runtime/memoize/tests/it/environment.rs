@@ -2,7 +2,6 @@
 
 use std::cell::Cell;
 use std::env;
-use std::process::Command;
 
 use hydracache_memoize::memoize;
 
@@ -30,9 +29,8 @@ fn variables_decide_how_often_the_body_runs() {
         ("HYDRACACHE_AUDIT", ["", "off", "1%"], 21),
     ] {
         for value in values {
-            let output = Command::new(env::current_exe().unwrap())
+            let output = test_tools::child::this_program()
                 .arg("environment::")
-                .env_remove("HYDRACACHE_AUDIT")
                 .env(variable, value)
                 .env(EXPECTED_RUNS, runs.to_string())
                 .output()

@@ -2,7 +2,6 @@
 //! not go unnoticed. Each case runs this program again, because the warnings bypass the test harness.
 
 use std::env;
-use std::process::Command;
 use std::rc::Rc;
 
 use hydracache_memoize::__memoize::{Declaration, Site};
@@ -12,9 +11,8 @@ const IS_CHILD: &str = "MEMOIZE_IS_CHILD";
 
 /// The warnings of a test, when it runs alone with one variable.
 fn warnings_of(test: &str, variable: &str, value: &str) -> Vec<String> {
-    let output = Command::new(env::current_exe().expect("the test program has a path"))
+    let output = test_tools::child::this_program()
         .arg(format!("warnings::{test}"))
-        .env_remove("HYDRACACHE_AUDIT")
         .env(variable, value)
         .env(IS_CHILD, "1")
         .output()

@@ -273,7 +273,7 @@ async fn a_test_that_knows_nothing_of_the_audit_fails_its_process() {
         return;
     }
     for (mode, passes) in [("test", false), ("test-hits", true)] {
-        let mut tests = std::process::Command::new(std::env::current_exe().unwrap());
+        let mut tests = test_tools::child::this_program();
         let output = tests
             .arg("fails_its_process")
             .env("HYDRACACHE_AUDIT", mode)

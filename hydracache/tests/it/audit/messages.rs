@@ -104,7 +104,7 @@ fn the_summary_counts_each_value_that_passes_with_only_a_ttl() {
 
     // The summary covers the whole process, so the count needs one without other tests.
     if std::env::var("HYDRACACHE_TEST_ALONE").is_err() {
-        let mut alone = std::process::Command::new(std::env::current_exe().unwrap());
+        let mut alone = test_tools::child::this_program();
         let output = alone.arg("passes_with_only_a_ttl").env("HYDRACACHE_TEST_ALONE", "1").output().unwrap();
         let printed = String::from_utf8_lossy(&output.stderr);
         assert!(output.status.success(), "{output:?}");

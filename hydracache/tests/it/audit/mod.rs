@@ -212,7 +212,7 @@ fn the_variable_audits_tests_that_know_nothing_of_it() {
     if std::env::var("HYDRACACHE_AUDIT").is_ok() {
         return assert!(Runtime::isolated().sync_scope(|| forgotten(handle)).is_some());
     }
-    let mut tests = std::process::Command::new(std::env::current_exe().unwrap());
+    let mut tests = test_tools::child::this_program();
     let output = tests
         .args(["the_variable_audits", "a_test_opts_out"])
         .env("HYDRACACHE_AUDIT", "test")

@@ -75,7 +75,9 @@ impl Browser {
         wanted.set_disable_dev_shm_usage().unwrap();
         wanted.add_arg("--hide-scrollbars").unwrap();
         wanted.set_browser_log_level(LoggingPrefsLogLevel::All).unwrap();
-        let driver = WebDriver::new(driver, wanted).await.unwrap();
+        // This is the default client of `WebDriver`, except that it ignores the proxy of the user's shell.
+        let client = reqwest::Client::builder().timeout(Duration::from_mins(2)).no_proxy().build().unwrap();
+        let driver = WebDriver::builder(driver, wanted).client(client).await.unwrap();
         let browser = Self { driver, page };
         browser.resize(1440, 1000).await;
         browser.visit(&browser.page).await;

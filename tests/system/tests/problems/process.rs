@@ -1,7 +1,7 @@
 //! Runs a scenario in a new process, and collects what that process reports.
 
 use std::env;
-use std::process::{Command, Output};
+use std::process::Output;
 use std::time::Duration;
 
 use axum::body::{Body, to_bytes};
@@ -61,7 +61,7 @@ fn run(row: &Row, cured: bool, has_log: bool) -> Output {
     let folder = tempfile::tempdir().unwrap();
     // Several rows may have the same kind and advice.
     let position = ROWS.iter().position(|other| std::ptr::eq(other, row)).unwrap();
-    let output = Command::new(env::current_exe().unwrap())
+    let output = test_tools::child::this_program()
         .args(["--exact", "process::scenario", "--nocapture"])
         .current_dir(&folder)
         .env("PROBLEM_SCENARIO", json!([position, cured, has_log]).to_string())

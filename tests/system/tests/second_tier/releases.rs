@@ -1,7 +1,5 @@
 //! A release changes a function.
 
-use std::process::Command;
-
 use crate::support::{Shared, on_both};
 
 const SEED: u64 = 0x9E37_79B9_7F4A_7C15;
@@ -33,7 +31,7 @@ pub(crate) fn run(shared: &Shared, release: u8, source: u64) -> String {
 
 fn run_with(shared: &Shared, release: u8, source: u64, tasks: Option<&str>) -> String {
     let program = if release == 1 { env!("CARGO_BIN_EXE_shop-1") } else { env!("CARGO_BIN_EXE_shop-2") };
-    let output = Command::new(program)
+    let output = test_tools::child::command(program)
         .envs(tasks.map(|tasks| ("SHOP_TASKS", tasks)))
         .args(&shared.place)
         .arg(source.to_string())

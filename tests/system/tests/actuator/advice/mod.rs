@@ -302,7 +302,7 @@ async fn the_advised_variable_works_after_a_restart() {
     }
     let (variable, value) = warned["ttl_below_gap"].split('`').nth(1).unwrap().split_once('=').unwrap();
     assert_eq!(variable, "ADVISED_FUNCTIONS__ACTUATOR__ADVICE__WITHOUT_NAME__TTL");
-    let mut restart = std::process::Command::new(std::env::current_exe().unwrap());
+    let mut restart = test_tools::child::this_program();
     let output = restart.arg("the_advised_variable").env(variable, value).output().unwrap();
     assert!(String::from_utf8_lossy(&output.stdout).contains("ok. 1 passed"), "{output:?}");
 }

@@ -1,7 +1,5 @@
 //! Programs that exit right after a load or a write.
 
-use std::process::Command;
-
 use hydracache::prelude::*;
 use test_tools::servers::redis;
 
@@ -50,7 +48,7 @@ fn a_program_that_ends_loses_neither_values_nor_invalidations() {
     for job in ["write", "fire", "exit", "abort"] {
         let prefix = unique();
         let run = |job: &str| {
-            let mut program = Command::new(std::env::current_exe().unwrap());
+            let mut program = test_tools::child::this_program();
             program.args([
                 "--exact",
                 "blocking::exit::a_program_that_ends_loses_neither_values_nor_invalidations",
