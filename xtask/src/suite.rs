@@ -182,7 +182,8 @@ pub(crate) fn on_workspace(arguments: &[&str]) -> Command {
 }
 
 fn with(servers: &Servers, mut command: Command) -> Command {
-    command.envs(servers.variables());
+    // Valkey speaks the protocol of Redis, so only the soak repeats the tests there.
+    command.envs(servers.variables()).env("HYDRACACHE_ONLY_REDIS", "1");
     command
 }
 

@@ -47,6 +47,7 @@ fn a_deployment_rolls() {
 }
 
 #[test]
+#[ignore = "only in the soak"]
 fn a_deployment_scales_from_1_to_5_to_1_to_0_and_back() {
     let mut pods = started("deployment", 1);
     pods.create(1..5);
@@ -65,6 +66,7 @@ fn a_deployment_scales_from_1_to_5_to_1_to_0_and_back() {
 }
 
 #[test]
+#[ignore = "only in the soak"]
 fn a_deployment_recovers_from_the_loss_of_its_majority_and_of_all_pods() {
     let mut pods = started("deployment", 3);
     assert!(
@@ -89,6 +91,7 @@ fn a_deployment_recovers_from_the_loss_of_its_majority_and_of_all_pods() {
 }
 
 #[test]
+#[ignore = "only in the soak"]
 fn a_statefulset_rolls_and_loses_a_volume() {
     let mut pods = started("statefulset", 3);
     for (pod, signal, loses_volume) in
@@ -104,6 +107,7 @@ fn a_statefulset_rolls_and_loses_a_volume() {
 }
 
 #[test]
+#[ignore = "only in the soak"]
 fn a_statefulset_restarts_at_once_and_scales() {
     let mut pods = started("statefulset", 3);
     assert_eq!(pods.spec["podManagementPolicy"].as_str(), Some("Parallel"), "the order that is played here");

@@ -18,10 +18,13 @@ thread_local! {
     static PROGRAM: RefCell<Option<String>> = const { RefCell::new(None) };
 }
 
-/// Runs a test with Redis, and then with Valkey.
+/// Runs a test with Redis, and then with Valkey. `cargo xtask test` leaves that repetition to the soak.
 pub(crate) fn on_both_servers(test: impl Fn()) {
     let _turn = crate::turn();
     test();
+    if std::env::var_os("HYDRACACHE_ONLY_REDIS").is_some() {
+        return;
+    }
     let Some(valkey) = servers::server("HYDRACACHE_TEST_VALKEY") else { return };
     println!("on Valkey:");
     PROGRAM.set(Some(valkey));

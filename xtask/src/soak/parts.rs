@@ -84,6 +84,7 @@ const CLUSTER: &[Job] = &[
         .count("HYDRACACHE_CLUSTER_FAULTS", 6),
     Job::tests("strangers at an address", "cluster", &["stale_beside_a_stranger"])
         .count("HYDRACACHE_CLUSTER_FAULTS", 6),
+    Job::tests("pods that roll, scale and crash", "kubernetes", &[]),
     Job::tests("clients that come and go", "network", &["nodes_join_after_a_thousand_clients"]),
     Job::tests(
         "clients that overlap in simulated time",
@@ -95,6 +96,7 @@ const CLUSTER: &[Job] = &[
 ];
 
 const TIERS: &[Job] = &[
+    Job::tests("the tests of Redis, also on Valkey", "redis", &[]),
     Job::tests("deep recursions with each outcome in each place", "promises", &["table::deep_recursion"])
         .count("HYDRACACHE_ALL_CELLS", 1),
     Job::tests("random histories of entities in each place", "promises", &["entity_histories::"])
