@@ -11,8 +11,8 @@ use unicode_normalization::UnicodeNormalization as _;
 use unicode_normalization::char::is_combining_mark;
 use xxhash_rust::xxh3::xxh3_64;
 
+use super::percent::with_plain_separators;
 use super::reserved::Reserved;
-use super::separator;
 use super::versions::without_version;
 
 /// Whether a key has case variants. Comparisons and hashes ignore it, because a key equals its string.
@@ -81,7 +81,7 @@ pub(crate) fn in_all_tags(id: &str) -> Vec<String> {
 /// A tag that the keys of an annotated function share if they may be case variants.
 pub(super) fn tag_of_key(key: &str) -> String {
     // One variant may contain the separator of a template while another does not, as `bob ` and `bob` do.
-    let key = separator::unescaped(key);
+    let key = with_plain_separators(key);
     let mut letters: Vec<char> = in_tag(&without_version(&key)).chars().filter(|c| *c != ' ').collect();
     // `ss` becomes `s`, and `ae`, `oe` and `ue` lose their `e`. So one tag serves all forms of `in_all_tags`.
     letters.dedup_by(|next, before| matches!((before, next), ('s', 's') | ('a' | 'o' | 'u', 'e')));

@@ -10,8 +10,7 @@
 
 #![allow(clippy::inline_always, reason = "a hit computes the constant parts of its key at compile time")]
 
-use arrayvec::ArrayVec;
-
+use super::percent::escaped_byte;
 use super::{KeyBuf, KeySegment, zones};
 
 const HEX_DIGITS: &str = "0123456789ABCDEF";
@@ -80,44 +79,6 @@ fn split_sequence(text: &str) -> (&str, &str) {
     }
     let length = if escaped_byte(text).is_some() { "%3A".len() } else { "%-".len() };
     text.split_at(text.ceil_char_boundary(length))
-}
-
-/// The text of a key without the escapes of separators. The escapes of `%` and `:` stay.
-pub(super) fn unescaped(key: &str) -> String {
-    let mut plain = String::with_capacity(key.len());
-    let mut rest = key;
-    while let Some(at) = rest.find('%') {
-        let (before, found) = rest.split_at(at);
-        let (character, after) = match split_encoded(found) {
-            Some(('%' | ':', _)) | None => ('%', &found[1..]),
-            Some(decoded) => decoded,
-        };
-        plain.push_str(before);
-        plain.push(character);
-        rest = after;
-    }
-    plain + rest
-}
-
-/// Decodes the percent-encoded character at the start of `text`. Also returns what follows it.
-fn split_encoded(text: &str) -> Option<(char, &str)> {
-    let mut bytes = ArrayVec::<u8, 4>::new();
-    let mut rest = text;
-    loop {
-        bytes.try_push(escaped_byte(rest)?).ok()?;
-        rest = &rest["%3A".len()..];
-        if let Ok(decoded) = str::from_utf8(&bytes) {
-            return Some((decoded.chars().next()?, rest));
-        }
-    }
-}
-
-/// The byte, if `text` starts with `%` and two hexadecimal digits.
-fn escaped_byte(text: &str) -> Option<u8> {
-    let [b'%', high, low, ..] = *text.as_bytes() else { return None };
-    let high = char::from(high).to_digit(16)?;
-    let low = char::from(low).to_digit(16)?;
-    u8::try_from(high << 4 | low).ok()
 }
 
 #[cfg(test)]

@@ -8,7 +8,8 @@ use proptest::sample::select;
 use proptest::test_runner::RngSeed;
 
 use super::*;
-use crate::key::{CacheKeyBuilder, IgnoreCase, STORED_KEY_BYTES, SegmentWriter};
+use crate::key::percent::with_plain_separators;
+use crate::key::{CacheKeyBuilder, IgnoreCase, KeptKey, STORED_KEY_BYTES, SegmentWriter};
 
 /// The characters of escapes, marks and numbers, and some of two to four bytes.
 const CHARACTERS: &[char] = &[
@@ -69,7 +70,11 @@ fn values_of_one_type(pieces: Vec<String>) -> impl Strategy<Value = Vec<Value>> 
 
 /// The texts between the placeholders of a template, and values for each placeholder.
 fn templates_and_values() -> impl Strategy<Value = (Vec<String>, Vec<Vec<Value>>)> {
-    let separator = prop::collection::vec(select(CHARACTERS), 0..3).prop_map(String::from_iter);
+    let separator = prop_oneof![
+        2 => prop::collection::vec(select(CHARACTERS), 0..3).prop_map(String::from_iter),
+        // These begin like an escape, and would be rare otherwise.
+        1 => select(&["%", "%2", "%25"][..]).prop_map(String::from),
+    ];
     (prop::collection::vec(separator, 1..=2), select(CHARACTERS)).prop_flat_map(|(separators, other)| {
         let mut pieces = separators.clone();
         pieces.extend(separators.concat().chars().chain([other]).map(String::from));
@@ -130,7 +135,7 @@ proptest! {
             let Some(kept) = key.compact().parts().kept() else { continue };
             prop_assert!(kept.is(compact), "the compact form of `{}` depends on its text", key.as_str());
             let similar = by_hash.entry(compact.hash).or_default();
-            match similar.iter().find(|(other, _): &&(crate::key::KeptKey, _)| other.is(compact)) {
+            match similar.iter().find(|(other, _): &&(KeptKey, _)| other.is(compact)) {
                 Some((_, earlier)) => prop_assert_eq!(earlier, &call, "both have one compact form"),
                 None => similar.push((kept, call)),
             }
@@ -147,7 +152,7 @@ proptest! {
         let unchanged = format!("{segment}{first}_{segment}");
         let key = key_of(&value, &format!("{first}_"), &value);
         prop_assert_eq!(key.as_str() == unchanged, !characters.contains(&first));
-        prop_assert_eq!(unescaped(key.as_str()), unchanged);
+        prop_assert_eq!(with_plain_separators(key.as_str()), unchanged);
     }
 }
 
