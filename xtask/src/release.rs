@@ -13,7 +13,7 @@ use crate::workspace::{self, output};
 pub(crate) const RELEASES: &[&str] = &[
     "f0551b1", "f41efbd", "ef48b14", "1ec29d25", "976df31d", "a0119037", "d62a13fe", "c446e556", "b4d9adba",
     "73a42aca", "98ca81bb", "7562562d", "e8f3253d", "0bf9c706", "875521cd", "c93e173c", "010404b0",
-    "6e64cd7b", "eef7d408",
+    "6e64cd7b", "eef7d408", "5228c9d0",
 ];
 
 /// Fails unless git has each release. A shallow clone or a source archive has none.

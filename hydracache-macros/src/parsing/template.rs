@@ -2,9 +2,10 @@
 
 use proc_macro2::{Ident, Span, TokenStream, TokenTree};
 use quote::ToTokens;
-use syn::{Expr, LitStr, Member};
+use syn::{Expr, ExprLit, Lit, LitStr, Member};
 
 use super::fragments::is_punct;
+use super::values::mentions;
 use crate::diagnostics::respanned;
 
 /// A part of a template.
@@ -24,6 +25,22 @@ pub(crate) fn parse(literal: &LitStr) -> syn::Result<Vec<Piece>> {
 /// The same for a tag in a list, whose placeholders may be casts such as `{id as i64}`.
 pub(crate) fn parse_tag(literal: &LitStr) -> syn::Result<Vec<Piece>> {
     pieces(literal, Casts::Allowed)
+}
+
+/// Whether `expr` is a template with a placeholder on `self`, or a tuple that has such a template. The word in
+/// plain text, as in `"self-service:{id}"`, does not count.
+pub(crate) fn has_self_placeholder(expr: &Expr) -> bool {
+    let is_on_self =
+        |piece: &Piece| matches!(piece, Piece::Value(value) if mentions(&value.to_token_stream(), "self"));
+    match expr {
+        Expr::Lit(ExprLit { lit: Lit::Str(literal), .. }) => {
+            parse(literal).is_ok_and(|pieces| pieces.iter().any(is_on_self))
+        }
+        Expr::Tuple(tuple) => {
+            tuple.elems.iter().any(|part| !matches!(part, Expr::Tuple(_)) && has_self_placeholder(part))
+        }
+        _ => false,
+    }
 }
 
 /// A key has no casts, because two arguments could then share an entry. A closure has none, because a string

@@ -168,3 +168,34 @@ fn an_invalidation_reaches_a_case_variant_with_the_separator() {
         assert_eq!(posts::peek(IgnoreCase("Bob "), 1), None);
     });
 }
+
+struct Tenant {
+    id: u32,
+    region: &'static str,
+    zone: &'static str,
+}
+
+#[cached_impl(receiver = self.id)]
+impl Tenant {
+    #[cached(key = "self-service:{page}")]
+    fn portal(&self, page: u32) -> u32 {
+        self.id * 100 + page
+    }
+
+    #[cached(receiver = (self.id, "{self.region}-{self.zone}"))]
+    fn place(&self) -> (&'static str, &'static str) {
+        (self.region, self.zone)
+    }
+}
+
+#[test]
+fn the_word_self_in_the_text_of_a_key_does_not_replace_the_receiver() {
+    let portal = |id| Tenant { id, region: "", zone: "" }.portal(7);
+    isolated_sync(|| assert_eq!([portal(1), portal(2)], [107, 207]));
+}
+
+#[test]
+fn a_template_in_the_tuple_of_a_receiver_tells_instances_apart() {
+    let place = |(region, zone)| Tenant { id: 1, region, zone }.place();
+    isolated_sync(|| assert_eq!([ADMIN, GUEST].map(place), [ADMIN, GUEST]));
+}

@@ -177,8 +177,13 @@ pub(crate) fn of_function(args: &Args, signature: &Signature, errors: &mut Error
     for name in signature.const_parameters() {
         segments.value(quote!(&#name), name.span());
     }
-    if let Some(Receiver::Expr(expr)) = &args.receiver {
-        segments.expr(expr);
+    match &args.receiver {
+        // As plain text, `"{self.region}"` would be the same for all instances.
+        Some(Receiver::Expr(expr @ Expr::Tuple(tuple))) if template::has_self_placeholder(expr) => {
+            tuple.elems.iter().for_each(|part| segments.part(part, errors));
+        }
+        Some(Receiver::Expr(expr)) => segments.expr(expr),
+        Some(Receiver::Skip) | None => {}
     }
     match &args.key {
         None => {
