@@ -1,4 +1,4 @@
-//! Test tools: a manual clock, a bus with faults, a second tier in memory, and conformance tests for stores,
+//! Test tools: two clocks, a bus with faults, a second tier in memory, and conformance tests for stores,
 //! buses and tiers.
 
 #[doc(hidden)]
@@ -13,9 +13,11 @@ pub mod models;
 pub mod store_suite;
 #[doc(hidden)]
 pub mod tier_suite;
+mod tokio_clock;
 
 pub use faulty_bus::FaultyBus;
 pub use in_memory_tier::InMemoryTier;
 pub use manual_clock::ManualClock;
 #[doc(hidden)]
 pub use store_suite::{entry, key};
+pub use tokio_clock::TokioClock;

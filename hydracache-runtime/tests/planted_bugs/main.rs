@@ -88,6 +88,7 @@ fn every_bug_has_a_test() {
             | PlantedBug::SilentConcurrentLoad
             | PlantedBug::WaiterFollowsEarlierLoad
             | PlantedBug::SilentEndOfTurn
+            | PlantedBug::HeirIsNotWoken
             | PlantedBug::RecordedBeforeChange
             | PlantedBug::StampAfterLook
             | PlantedBug::OtherCachesNotTold

@@ -116,8 +116,10 @@ crate::__planted_bugs! {
     ValueSurvivesOtherWrite,
     /// A caller that has joined a load more than a lease after its start does not wait for the second tier.
     LateWaiterIsNotChecked,
-    /// A call that waits for a turn takes the outcome of a load that began before the call.
+    /// A waiter is handed the outcome of a load that an invalidation had outdated before the call.
     WaiterFollowsEarlierLoad,
     /// Calls that wait for a turn do not learn that another load of the key has ended.
     SilentEndOfTurn,
+    /// No waiter is woken to replace a cancelled load.
+    HeirIsNotWoken,
 }

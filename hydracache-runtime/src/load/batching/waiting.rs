@@ -11,8 +11,8 @@ use crate::base::sync::{Arc, Ordering};
 use crate::base::time::clock::{Tick, nanos};
 use crate::base::time::sleep::first_of;
 use crate::engine::flights::{Watcher, poll_delay};
-use crate::engine::{Claim, Edge, Engine, HedgeDelay};
-use crate::entry::load_policy::leaves_at;
+use crate::engine::schedule::{hedge_delay, leaves_at};
+use crate::engine::{Claim, Edge, Engine};
 use crate::event::{Count, ExtraLoad, Permit};
 use crate::load::bulk::Values;
 
@@ -159,7 +159,7 @@ where
             return Tick::NEVER;
         }
         let delay = match usual_time {
-            Some(_) => HedgeDelay::new(usual_time, longest).usual(),
+            Some(_) => hedge_delay(usual_time, longest),
             None if self.load_timeout == 0 => FIRST_HEDGE_DELAY,
             None => return Tick::NEVER,
         };
