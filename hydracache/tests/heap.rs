@@ -160,3 +160,32 @@ fn tracing_reloads_to_their_writes_takes_bounded_memory() {
     let growth = heap_after(9_000..17_192).saturating_sub(warm);
     assert!(growth < 512 << 10, "8,192 more tags and keys took {growth} bytes");
 }
+
+#[test]
+fn waiters_that_have_given_up_leave_no_memory_with_a_hung_load() {
+    const WAITERS: usize = 10_000;
+
+    #[cached]
+    async fn hung(id: u32) -> u32 {
+        std::future::pending::<u32>().await + id
+    }
+    /// Returns the call that runs the load.
+    fn storm(id: u32) -> impl Future {
+        let begun = || {
+            let mut call = Box::pin(hung(id));
+            assert!(call.as_mut().now_or_never().is_none());
+            call
+        };
+        let leader = begun();
+        drop((0..WAITERS).map(|_| begun()).collect::<Vec<_>>());
+        leader
+    }
+    let _turn = TURN.lock().unwrap();
+    Runtime::isolated().sync_scope(|| {
+        let _first = storm(0);
+        let before = HEAP.allocated();
+        let _second = storm(1);
+        let kept = HEAP.allocated().saturating_sub(before);
+        assert!(kept < 50 * WAITERS, "{kept} bytes are kept");
+    });
+}

@@ -119,6 +119,7 @@ hold! {
     callers_share_one_load: hand_over(&[wait_for_value, wait_for_value, wait_for_value], false, 1);
     a_leader_that_goes_away_leaves_its_place: hand_over(&[cancel_early, wait_for_value, wait_for_value], false, 2);
     leaders_that_go_away_leave_their_places: hand_over(&[cancel_early, wait_for_value, cancel_later], false, 3);
+    an_heir_that_goes_away_leaves_its_place: hand_over(&[cancel_early, wait_for_value, wait_for_value, cancel_later], false, 3);
     a_leader_that_goes_away_beside_a_write_leaves_its_place: hand_over(&[cancel_early, write, wait_for_value], false, 2);
     a_leader_that_goes_away_leaves_its_load: hand_over(&[cancel_early, wait_for_value, wait_for_value], true, 1);
     leaders_that_go_away_leave_their_loads: hand_over(&[cancel_early, wait_for_value, cancel_later], true, 1);
@@ -127,6 +128,7 @@ hold! {
 }
 
 notice! {
+    an_heir_that_is_never_woken_is_noticed: HeirIsNotWoken, hand_over(&[cancel_early, wait_for_value, wait_for_value], false, 2);
     a_leader_that_misses_its_flight_is_noticed: FlightBeforeEnd, hand_over(&[wait_for_value, wait_for_value, wait_for_value], false, 1);
     a_claim_of_a_stored_key_is_noticed: ClaimAfterWrite, hand_over(&[wait_for_value, wait_for_value, wait_for_value], false, 1);
 }

@@ -8,10 +8,9 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use hydracache::testing::ManualClock;
+use hydracache::testing::TokioClock;
 use hydracache::{CacheOptions, HydraCache, RefreshOptions, Runtime, cached};
 use tokio::time::{Instant, sleep};
-
-use crate::support::Paused;
 
 const SECOND: Duration = Duration::from_secs(1);
 const QUERY: Duration = Duration::from_millis(5);
@@ -21,7 +20,7 @@ fn simulate(test: impl AsyncFnOnce(&Arc<Source>)) {
     let tokio =
         tokio::runtime::Builder::new_current_thread().enable_time().start_paused(true).build().unwrap();
     tokio.block_on(async {
-        let cache = HydraCache::local().max_capacity(20_000).clock(Paused::new());
+        let cache = HydraCache::local().max_capacity(20_000).clock(TokioClock::new());
         let runtime = Runtime::builder().cache(cache).named("side", HydraCache::local()).build().unwrap();
         runtime.scope(test(&Arc::default())).await;
     });

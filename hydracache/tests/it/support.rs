@@ -4,12 +4,10 @@ use std::future::Future;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 use std::task::Waker;
-use std::time::Duration;
 
-use hydracache::clock::{Alarm, Clock};
+use hydracache::testing::TokioClock;
 use hydracache::{HydraCache, LocalBuilder, Runtime};
 use tokio::sync::Semaphore;
-use tokio::time::Instant;
 
 /// Runs a test in a runtime with a default cache and a second one named `side`.
 pub(crate) async fn isolated<F: Future>(test: F) -> F::Output {
@@ -49,37 +47,11 @@ pub(crate) async fn finish_refreshes() {
     settle().await;
 }
 
-/// Follows the paused time of tokio.
-#[derive(Debug)]
-pub(crate) struct Paused(Instant, tokio::runtime::Handle);
-
-impl Paused {
-    pub(crate) fn new() -> Self {
-        Self(Instant::now(), tokio::runtime::Handle::current())
-    }
-}
-
-impl Clock for Paused {
-    fn now(&self) -> Duration {
-        let _in_tokio = self.1.enter();
-        self.0.elapsed()
-    }
-
-    fn wake_at(&self, at: Duration, waker: Waker) -> Alarm {
-        let at = self.0 + at;
-        let task = self.1.spawn(async move {
-            tokio::time::sleep_until(at).await;
-            waker.wake();
-        });
-        Alarm::new(move || task.abort())
-    }
-}
-
 /// Runs a test in simulated time, with its own caches. Spawned tasks use them too.
 pub(crate) fn simulated<T>(cache: LocalBuilder, test: impl AsyncFnOnce() -> T) -> T {
     let mut builder = tokio::runtime::Builder::new_current_thread();
     builder.enable_time().start_paused(true).build().unwrap().block_on(async {
-        let _scope = runtime_over(cache.clock(Paused::new()).build()).enter();
+        let _scope = runtime_over(cache.clock(TokioClock::new()).build()).enter();
         test().await
     })
 }

@@ -135,3 +135,25 @@ fn a_refresh_is_reported_only_if_it_keeps_timing_out() {
         });
     }
 }
+
+/// Each waiter runs the function, and none of these loads may look at all the other waiters.
+#[test]
+fn the_waiters_of_an_unshared_error_take_linear_time() {
+    #[cached(skip(source))]
+    async fn refused(source: Source) -> std::io::Result<u64> {
+        if source.loads() == 0 {
+            source.load().await.unwrap();
+        }
+        Err(std::io::ErrorKind::ConnectionRefused.into())
+    }
+    fn time_of(callers: usize) -> std::time::Duration {
+        let began = std::time::Instant::now();
+        let source = Source::new(&[(1, Ok(0))]);
+        let results = simulate(async || at_once(callers, || refused(source.clone())).await);
+        assert!(results.iter().all(|(_, result)| result.is_err()));
+        began.elapsed()
+    }
+    let few = time_of(1_250);
+    let many = time_of(10_000);
+    assert!(many <= test_tools::speed::limit(few * 24), "{few:?} for 1,250 callers, and {many:?} for 10,000");
+}
