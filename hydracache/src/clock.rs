@@ -1,3 +1,4 @@
-//! The source of time of a cache. Tests use `testing::ManualClock` of the feature `test-util`.
+//! The source of time of a cache. Tests use `testing::ManualClock` or `testing::TokioClock`, of the
+//! `test-util` feature.
 
 pub use hydracache_runtime::{Alarm, Clock, SystemClock};

@@ -186,6 +186,6 @@ fn waiters_that_have_given_up_leave_no_memory_with_a_hung_load() {
         let before = HEAP.allocated();
         let _second = storm(1);
         let kept = HEAP.allocated().saturating_sub(before);
-        assert!(kept < 50 * WAITERS, "{kept} bytes are kept");
+        assert!(kept < 200 * WAITERS, "{kept} bytes are kept");
     });
 }

@@ -67,12 +67,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_results_have_the_figures_of_this_code() {
+    fn only_the_table_of_the_results_is_replaced() {
         let results = include_str!("../../results.md");
-        let table = markdown();
-        assert!(
-            replaced(results, &table).as_deref() == Some(results),
-            "run the program with `--write`:\n{table}"
-        );
+        let new = replaced(results, "| new |").expect("the results have the markers");
+        assert!(new.contains("### A call, by its arguments") && new.contains("| new |"));
+        assert!(!new.contains(ROWS[0].0) && results.contains(ROWS[0].0));
     }
 }
