@@ -13,7 +13,7 @@ use test_tools::speed;
 use tokio::sync::Notify;
 use tokio::time::{sleep, timeout};
 
-use super::{HANGS, Source, at_once, millis, seconds, simulate, start};
+use super::{HANGS, Source, at_once, millis, one_by_one, seconds, simulate, start};
 use crate::support::{Desk, Down, poll_once, runtime_over, settle};
 
 #[cached(skip(source), adopt = false)]
@@ -60,6 +60,15 @@ fn a_series_of_cancelled_loads_runs_one_at_a_time_and_wakes_few_waiters() {
 }
 
 #[test]
+fn the_caller_with_the_most_time_left_replaces_a_cancelled_load() {
+    simulate(async || {
+        let source = Source::new(&[(5, Ok(7))]);
+        one_by_one(200, 100, |_| timeout(millis(3_050), rates(source.clone()))).await;
+        assert!(source.loads() <= 10, "{} loads", source.loads());
+    });
+}
+
+#[test]
 fn a_patient_waiter_is_served_among_callers_that_give_up() {
     simulate(async || {
         let source = Source::new(&[(5, Ok(7))]);
@@ -82,6 +91,19 @@ fn a_replaced_load_does_not_restart_the_wait_timeout() {
         start(timeout(seconds(25), rates(source.clone()))).await;
         let results = at_once(20, || timeout(seconds(32), rates(source.clone()))).await;
         assert_eq!(results[18], (30, Ok(Ok(7))));
+        assert_eq!(source.loads(), 3);
+    });
+}
+
+#[test]
+fn the_turn_after_a_replaced_load_is_one_for_all_waiters() {
+    simulate(async || {
+        let source = Source::new(&[(HANGS, Ok(0))]);
+        start(timeout(seconds(25), rates(source.clone()))).await;
+        for _ in 0..20 {
+            start(rates(source.clone())).await;
+        }
+        sleep(seconds(50)).await;
         assert_eq!(source.loads(), 3);
     });
 }
