@@ -103,6 +103,7 @@ const TABLE: &[Row] = &[
         ours: &["hydracache", "hydracache-cluster", "hydracache-db", TRACES],
         optional: &[],
     },
+    Row { folder: "benches/storms", ours: USER_OF_THE_FACADE, optional: &[] },
     Row { folder: "xtask", ours: USER_OF_THE_FACADE, optional: &[] },
 ];
 

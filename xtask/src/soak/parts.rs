@@ -169,6 +169,7 @@ const SPEED: &[Job] = &[
         "it",
         &["a_sample_keeps_the_timeout", "dropping_a_cache_drops_its_values"],
     ),
+    timed("10,000 waiters of a failure", "it", &["take_linear_time"]),
     timed("a write on a bus that hangs", "it", &["bus_stalls::"]),
     timed("calls while Redis or a loader fails", "redis", &["failures::", "topology::", "a_killed_loader"]),
     timed("the exit of a job that is still connecting", "redis", &["short_jobs::"]),
