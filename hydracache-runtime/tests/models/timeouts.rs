@@ -65,7 +65,8 @@ fn stalled_leader() {
         "the cache has {cached:?}, but both callers have got version {seen} or later"
     );
     let stats = world.cache.stats();
-    assert!((1..=2 * u64::from(MOST_POLLS)).contains(&stats.wait_timeouts), "{stats:?}");
+    // A caller whose own timeout has expired may find the value of the other, which then counts as a hedge.
+    assert!((1..=2).contains(&(stats.wait_timeouts + stats.hedges)), "{stats:?}");
     assert!((2..=3).contains(&stats.loads), "no caller loads twice: {stats:?}");
 }
 
