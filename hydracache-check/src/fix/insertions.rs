@@ -29,7 +29,7 @@ pub(super) struct Insertion {
 
 enum Shape {
     /// A whole attribute, in front of the text at the position.
-    Attribute { path: String, option: Option<String> },
+    Attribute { path: String, options: Vec<String> },
     /// More tags, at the end of a list.
     Tags(ListEnd),
     /// Tags and loops at the end of an attribute's options. Without a `ListEnd`, they get parentheses.
@@ -52,7 +52,7 @@ pub(super) fn for_write(
     tags: &BTreeSet<String>,
     gone: &[TextRange],
 ) -> Option<Insertion> {
-    let option = at_option(program, write);
+    let needed = needed_options(program, write);
     let function = &program.source.functions[write];
     // After a removal, all owned tags are written anew.
     let tags = if gone.is_empty() { missing(tags, function.invalidates_attributes()) } else { tags.clone() };
@@ -62,14 +62,15 @@ pub(super) fn for_write(
     let stays =
         |attribute: &Attribute| gone.iter().all(|text| text.start != attribute.pound_token.span.start());
     if targets.loops.is_empty()
-        && let Some(plain) = own.iter().find(|own| stays(own) && takes_more_tags(own, option.as_deref()))
+        && let Some(plain) = own.iter().find(|own| stays(own) && takes_more_tags(own, &needed))
     {
         return Insertion::at_end_of(list_of_tags(&options(plain))?, targets.tags);
     }
     // `unconfirmed` must stay on the last attribute.
     let first = own.first().map(|attribute| attribute.pound_token.span.start());
     let at = first.or_else(|| places.start_of(write)).filter(|_| !tags.is_empty())?;
-    Some(Insertion { at, shape: Shape::Attribute { path: places.path_of_attribute(write), option }, targets })
+    let path = places.path_of_attribute(write);
+    Some(Insertion { at, shape: Shape::Attribute { path, options: needed }, targets })
 }
 
 /// It asks the source, because another process may have written tags since this test was built.
@@ -88,8 +89,14 @@ pub(super) fn missing<'a>(
     tags
 }
 
+/// What an attribute of this function needs besides its tags.
+pub(crate) fn needed_options(program: &Program, write: FunctionId) -> Vec<String> {
+    let returns = program.effects[write].returns_option.map(str::to_owned);
+    at_option(program, write).into_iter().chain(returns).collect()
+}
+
 /// `at = commit(tx)`, if the function has such an attribute or takes a `DbCache` transaction.
-pub(crate) fn at_option(program: &Program, write: FunctionId) -> Option<String> {
+fn at_option(program: &Program, write: FunctionId) -> Option<String> {
     let mut own = program.source.functions[write].invalidates_attributes().flat_map(options);
     match (own.find(|option| is_at_commit(option)), program.commits.of_db_cache(write)) {
         (Some(option), _) => Some(text_of(&option)),
@@ -99,7 +106,7 @@ pub(crate) fn at_option(program: &Program, write: FunctionId) -> Option<String> 
 }
 
 /// Another option, such as `when` or `cache`, could keep a new tag from being invalidated.
-fn takes_more_tags(attribute: &Attribute, at: Option<&str>) -> bool {
+fn takes_more_tags(attribute: &Attribute, needed: &[String]) -> bool {
     let (tags, others): (Vec<_>, Vec<_>) =
         options(attribute).into_iter().partition(|option| is_named(option, "tags"));
     let others: Vec<_> =
@@ -107,7 +114,7 @@ fn takes_more_tags(attribute: &Attribute, at: Option<&str>) -> bool {
     last_word(attribute.path()) == "invalidates"
         && is_unconditional(attribute)
         && matches!(&tags[..], [only] if list_in(only).is_some())
-        && others == Vec::from_iter(at)
+        && others == needed
 }
 
 pub(super) fn list_of_tags(options: &[Vec<TokenTree>]) -> Option<&Group> {
@@ -155,7 +162,7 @@ impl Insertion {
         let inner = if starts_attribute { format!("{indent}{INDENT}") } else { indent.to_owned() };
         let mut text = Wrapped { text: String::new(), column: width_of(before), indent: inner };
         match &self.shape {
-            Shape::Attribute { path, option } => return self.attribute(path, option.as_deref(), indent),
+            Shape::Attribute { path, options } => return self.attribute(path, options, indent),
             Shape::Tags(end) => text.add_after(*end, ("", ""), &self.targets.tags, after),
             Shape::Targets(Some(end)) => text.add_targets(*end, &self.targets, after),
             Shape::Targets(None) => {
@@ -167,8 +174,8 @@ impl Insertion {
         text.text
     }
 
-    fn attribute(&self, path: &str, option: Option<&str>, indent: &str) -> String {
-        let last = option.map(|option| format!(", {option}")).unwrap_or_default();
+    fn attribute(&self, path: &str, options: &[String], indent: &str) -> String {
+        let last: String = options.iter().flat_map(|option| [", ", option]).collect();
         let line = format!("#[{path}({}{last})]", self.targets.lines().join(", "));
         if width_of(indent) + width_of(&line) <= WIDTH {
             return format!("{line}\n{indent}");
@@ -181,7 +188,7 @@ impl Insertion {
         for (before, tags, after) in self.targets.lists() {
             lines.push(line_with_list(&before, tags, &format!("{after},"), &inner));
         }
-        lines.extend(option.map(|option| format!("{inner}{option},")));
+        lines.extend(options.iter().map(|option| format!("{inner}{option},")));
         format!("#[{path}(\n{}\n{indent})]\n{indent}", lines.join("\n"))
     }
 }

@@ -22,7 +22,7 @@ mod reads;
 mod refusals;
 mod rewrite;
 
-pub(crate) use self::insertions::at_option;
+pub(crate) use self::insertions::needed_options;
 pub(crate) use self::mode::Mode;
 pub(crate) use self::places::Unwritable;
 pub(crate) use self::plan::Plan;

@@ -14,7 +14,7 @@ use crate::model::completion::DbCacheTransaction;
 use crate::program::{Program, tags_in_loops, tags_in_loops_of_read};
 use crate::source::FunctionId;
 use crate::source::options::{
-    elements, is_at_commit, is_loop, is_named, is_unconditional, list_in, literal_tags, options,
+    elements, is_at_commit, is_loop, is_named, is_unconditional, list_in, literal_tags, options, text_of,
 };
 
 /// The owned tags of one function.
@@ -67,6 +67,9 @@ impl Owned {
             let mut all = options(attribute);
             if matches!(program.commits.of_db_cache(id), Some(DbCacheTransaction::Argument(_))) {
                 all.retain(|option| !is_at_commit(option));
+            }
+            if let Some(returns) = program.effects[id].returns_option {
+                all.retain(|option| text_of(option) != returns);
             }
             owned.add(program, attribute, all);
         }

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::places::{Places, Unwritable};
 use crate::comparison::{Finding, Obstacle};
 use crate::exceptions::{Allowed, Exceptions};
-use crate::model::effects::Doubt;
+use crate::model::effects::{Doubt, Use};
 use crate::program::Program;
 use crate::source::FunctionId;
 use crate::source::options::options;
@@ -17,6 +17,8 @@ pub(crate) enum Refusal {
     /// One of its reads, or the write if there is none.
     Unwritable(Option<FunctionId>, Unwritable),
     Counter,
+    /// This read calls the write while it loads, so the attribute may invalidate each of its loads.
+    InLoader(FunctionId),
     /// A read would get its first tag, and it or a cached caller depends on the clock.
     Clock,
     /// The write would get its first attribute, and waits for other work after its commit.
@@ -69,10 +71,22 @@ impl<'a> Refusals<'a> {
             Some(obstacle) => return Some(Refusal::Obstacle(obstacle)),
             None => {}
         }
+        if let Some(read) = self.own_loader(finding).filter(|_| !self.is_answered(finding)) {
+            return Some(Refusal::InLoader(read));
+        }
         if finding.written.is_empty() {
             return Some(if finding.is_counter() { Refusal::Counter } else { Refusal::TagsByHand });
         }
         self.unwritable(finding).or_else(|| self.question(finding))
+    }
+
+    /// A read that calls the function, and depends on a table that the function changes.
+    fn own_loader(&self, finding: &Finding) -> Option<FunctionId> {
+        let reads = &self.program.reads;
+        let is_changed = |used: &&Use| finding.gaps.iter().any(|gap| gap.concern.change.table == used.table);
+        let depends = |id: &FunctionId| reads[id].uses.iter().chain(&reads[id].possible_uses).any(is_changed);
+        let mut callers = reads.iter().filter(|(_, read)| read.body.contains(&finding.function));
+        callers.find(|(_, read)| read.follows.iter().any(depends)).map(|(&id, _)| id)
     }
 
     /// Whether the user has pasted the attribute for each statement that raises the question.
@@ -124,7 +138,7 @@ fn clock_of<'a>(program: &Program<'a>, id: FunctionId) -> Option<&'a str> {
     let has_closure = |id: FunctionId| {
         ttl(id).is_some_and(|ttl| ttl.trim_start_matches("move").trim_start().starts_with('|'))
     };
-    if has_closure(id) || !program.has_query(id) {
+    if has_closure(id) || (!program.has_query(id) && read.possible_uses.is_empty()) {
         return None;
     }
     let of_inner =

@@ -219,7 +219,7 @@ pub(crate) struct Signs {
     pub(crate) may_read_more: bool,
     /// It makes an SQL fragment for an ORM's query in another function.
     pub(crate) has_loose_fragment: bool,
-    /// It spawns on a runtime's handle, or spawns a closure or a future that was made elsewhere.
+    /// It spawns on a runtime's handle, or may spawn a closure or a future that was made elsewhere.
     pub(crate) spawns_value: bool,
     /// The words in its strings that continue an unknown statement, such as ` and archived = 0`.
     pub(crate) loose_words: Names,
@@ -241,7 +241,9 @@ pub(crate) struct Effects {
     pub(crate) pools: BTreeMap<FunctionId, BTreeSet<usize>>,
     /// Functions that it passes as values, as to a router.
     pub(crate) passed: BTreeSet<FunctionId>,
-    /// Callees that it calls through `uncached`, inside `untracked`, or in an untracked task.
+    /// How many calls of each callee are in an untracked task whose handle it drops, such as a prefetch.
+    pub(crate) detached: BTreeMap<FunctionId, usize>,
+    /// Callees that it calls through `uncached`, inside `untracked`, or in another untracked task.
     pub(crate) untracked: BTreeSet<FunctionId>,
     /// Callees whose calls it leaves to a closure or a future, which other code may move to a task.
     pub(crate) deferred: BTreeSet<FunctionId>,
@@ -256,6 +258,8 @@ pub(crate) struct Effects {
     pub(crate) outcome: Option<Outcome>,
     /// Its attributes cannot refer to what is in its `Ok`.
     pub(crate) hides_result: bool,
+    /// The `returns = ".."` without which `#[invalidates]` would not compile.
+    pub(crate) returns_option: Option<&'static str>,
     /// It has a `return` with something else than an error. Only set if the program has an ORM.
     pub(crate) returns_early: bool,
     pub(crate) tasks: Vec<Task>,
@@ -268,6 +272,14 @@ impl Effects {
 
     pub(crate) fn callees_and_passed(&self) -> impl Iterator<Item = FunctionId> {
         self.callees.union(&self.passed).copied()
+    }
+
+    /// The same without the callees that only its detached tasks call.
+    pub(crate) fn attached_callees(&self) -> impl Iterator<Item = FunctionId> {
+        self.callees_and_passed().filter(|id| {
+            self.passed.contains(id)
+                || self.detached.get(id).is_none_or(|&count| count < self.calls[id].len())
+        })
     }
 
     pub(crate) fn doubts(&self) -> impl Iterator<Item = &Doubt> {

@@ -60,7 +60,7 @@ impl<'a> Read<'a> {
         let mut untracked = Vec::new();
         let mut body = reachable([id], |function| {
             let mut helpers = Vec::new();
-            for callee in effects[function].callees_and_passed() {
+            for callee in effects[function].attached_callees() {
                 if links.is_independent() || effects[function].untracked.contains(&callee) {
                     untracked.push(callee);
                 } else if is_cached(&callee) {
@@ -72,11 +72,17 @@ impl<'a> Read<'a> {
             helpers
         });
         // Nothing passes these invalidations on, so the queries behind such a call are the read's own.
-        body.extend(reachable(untracked, |function| effects[function].callees_and_passed()));
+        body.extend(reachable(untracked, |function| effects[function].attached_callees()));
 
         let in_order = [&id].into_iter().chain(body.iter().filter(|helper| **helper != id));
         let statements = in_order.flat_map(|&function| &effects[function].statements);
         let uses: Vec<_> = statements.flat_map(|statement| &statement.uses).collect();
+        // A detached task usually only warms the cache, but it may answer through a channel.
+        let started = body.iter().flat_map(|&function| effects[function].detached.keys().copied());
+        let in_tasks = reachable(started, |function| effects[function].callees_and_passed());
+        let possible_uses = possible_uses(program, &body, &in_tasks);
+        body.extend(in_tasks);
+
         let of_entity = uses.iter().find(|used| {
             attributes.entities_of_table(&used.table).any(|entity| Some(entity.entity()) == links.entity())
         });
@@ -84,7 +90,7 @@ impl<'a> Read<'a> {
         Self {
             site,
             declared: declared_tags(program, id, &links),
-            possible_uses: possible_uses(program, &body),
+            possible_uses,
             has_unknown_part: doubts.any(|doubt| matches!(doubt, Doubt::Read { .. })),
             has_loose_fragment: body.iter().any(|&function| effects[function].signs.has_loose_fragment),
             clock: body.iter().find_map(|&function| effects[function].signs.clock.as_deref()),
@@ -143,17 +149,22 @@ fn declared_tags(program: &Program, read: FunctionId, links: &ReadLinks) -> Vec<
     tags
 }
 
-fn possible_uses<'a>(program: &Program<'a>, body: &BTreeSet<FunctionId>) -> Vec<&'a Use> {
+fn possible_uses<'a>(
+    program: &Program<'a>,
+    body: &BTreeSet<FunctionId>,
+    in_tasks: &BTreeSet<FunctionId>,
+) -> Vec<&'a Use> {
     let effects = program.effects;
-    let own = || body.iter().map(|&id| &effects[id]);
+    let own = || body.union(in_tasks).map(|&id| &effects[id]);
     let callees = |id: FunctionId| effects[id].callees_and_passed();
     // If an ambiguous call does mean a cached function, the cache follows that call.
     let is_plain = |id: &FunctionId| !program.attributes.cached.contains_key(id);
     let ambiguous = own().flat_map(|own| &own.possible_callees).copied().filter(is_plain);
     let mut others = reachable(ambiguous, |id| callees(id).filter(is_plain));
     if own().any(|own| own.signs.spawns_value) {
-        others.extend(reachable(own().flat_map(|own| &own.deferred).copied(), callees));
+        others.extend(reachable(own().flat_map(|own| own.deferred.union(&own.passed)).copied(), callees));
     }
+    others.extend(in_tasks);
     let of_others = others.difference(body).flat_map(|&id| &effects[id].statements);
     own().flat_map(|own| &own.possible).chain(of_others).flat_map(|statement| &statement.uses).collect()
 }

@@ -15,7 +15,7 @@ impl Program<'_> {
         let all = self.secrets.get_or_init(|| {
             let mut all = BTreeMap::new();
             for (&id, read) in self.reads.iter().filter(|(id, _)| self.owner_of_entries(**id) == **id) {
-                for used in &read.uses {
+                for used in read.uses.iter().chain(&read.possible_uses) {
                     let columns = used.selectors.iter().chain(used.bindings.keys());
                     let hidden = columns.filter(|column| self.is_hidden(id, used, column));
                     all.extend(hidden.map(|column| (column_tag(&used.table, column), id)));
@@ -31,17 +31,27 @@ impl Program<'_> {
             return false;
         }
         let key = without_readable_methods(self.reads[&read].site.key_template());
+        let is_computed = key.contains('(');
         if let Some(values) = used.bindings.get(column).and_then(|binding| self.values_in(read, binding)) {
-            let may_be_token =
-                |value: &Value| matches!(value.of_type.id(), Some(Id::Text | Id::Bytes | Id::Uuid));
+            let may_be_token = |value: &Value| match value.of_type.id() {
+                Some(id) => matches!(id, Id::Text | Id::Bytes | Id::Uuid),
+                None => is_computed,
+            };
             return values.iter().any(|value| may_be_token(value) && !value.is_in_key(&key, 1));
         }
-        // The check cannot follow `token.expose()`, but sees that the key is computed from `token`.
-        let Some(code) = used.refused.get(column).filter(|_| key.contains('(')) else { return false };
-        let is_shown = |part: &str| key.contains(&format!("{{{part}}}"));
-        !is_shown(&without_readable_methods(code))
-            && words(code).any(|name| words(&key).any(|word| word == name) && !is_shown(name))
+        // The check cannot follow the value, so it may be what the key is computed from.
+        is_computed && !used.refused.get(column).is_some_and(|code| is_public(code, &key))
     }
+}
+
+/// Whether the bound code is a constant, is in the key, or is a part of an argument that is in the key.
+fn is_public(code: &str, key: &str) -> bool {
+    let code = without_readable_methods(code);
+    let is_shown = |part: &str| key.contains(&format!("{{{part}}}"));
+    let root = code.split('.').next().unwrap_or_default();
+    let is_constant = root.starts_with('"') || root.starts_with(char::is_uppercase);
+    let has_arguments = code.replace("()", "").contains('(');
+    is_shown(&code) || (!has_arguments && (is_constant || is_shown(root)))
 }
 
 /// `email` for `&email.trim().to_lowercase()`. Such a key still shows its argument.
@@ -65,8 +75,4 @@ fn with_needed_spaces(code: &str) -> String {
 
 fn is_in_word(letter: char) -> bool {
     letter.is_alphanumeric() || letter == '_'
-}
-
-fn words(code: &str) -> impl Iterator<Item = &str> {
-    code.split(|letter| !is_in_word(letter)).filter(|word| !word.is_empty())
 }

@@ -22,11 +22,13 @@ pub(crate) fn question(run: &Run, read: FunctionId) -> Vec<String> {
         lines.push(format!(
             "`{name}` uses `{clock}`, so its result changes without a write, and no tag can follow that [clock_dependent_read]"
         ));
+        lines.push(format!(
+            "fix: remove `#[cached]` from `{name}`, and cache only a part that does not use `{clock}`"
+        ));
         lines.push(
-            "fix: cache the row with its end, and compare that with the clock in a caller that is not cached"
+            "or, if the result tells when it changes: let the entry end then, as with `ttl = |row| ..`"
                 .to_owned(),
         );
-        lines.push("or: let the entry end with the row, as with `ttl = |row| ..`".to_owned());
     } else {
         lines.push(format!(
             "`{name}` has its own `ttl`, so it outlives an inner value that ends with the clock [clock_dependent_read]"

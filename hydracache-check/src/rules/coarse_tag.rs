@@ -10,8 +10,9 @@ use crate::source::{FunctionId, read_text};
 const ADVICE: &str = "tags by hand pay off for those of these reads that have the most loads: \
     see `docs/guide/service.md` in the manual";
 
-const FILTER_ADVICE: &str =
-    "if the callers of a write know the value that its row has, pass it and add it to the filter";
+/// `fix` would only add the exact tags, and the coarse ones would still reload everything.
+const LAST_STEP: &str =
+    "if you change a query or what it binds, then run `HYDRACACHE_CHECK=prune cargo test`";
 
 /// Empty if no read is coarse.
 pub(crate) fn count(run: &Run) -> String {
@@ -30,10 +31,7 @@ pub(crate) fn explain(run: &Run) -> String {
     if lines.is_empty() {
         return "no read has coarse tags".to_owned();
     }
-    if run.plan.losses.iter().any(|loss| matches!(loss.reason, Reason::NotInFilter(_))) {
-        lines.push(FILTER_ADVICE.to_owned());
-    }
-    lines.push(ADVICE.to_owned());
+    lines.extend([ADVICE, LAST_STEP].map(str::to_owned));
     lines.join("\n")
 }
 
@@ -139,9 +137,11 @@ fn words_for(program: &Program, Loss { table, reason, place, .. }: &Loss) -> Str
         Reason::OtherType(column) => {
             format!("the check cannot prove that its type for `{table}.{column}` gives the read's tag")
         }
-        Reason::NotInFilter(column) => {
-            format!("the check found no argument for `{table}.{column}` of the changed row")
-        }
-        Reason::Unknown(column) => format!("the check found no argument for `{table}.{column}`{}", code()),
+        Reason::Unknown(column) => format!(
+            "the check cannot tell which values of `{table}.{column}` the changed rows have: it follows \
+            `{column} = $1` and `({column}) values ($1)`, but not `or`, a list in `in`, `insert .. select` or SQL \
+            built at run time{}",
+            code()
+        ),
     }
 }

@@ -1,7 +1,8 @@
 //! `no_safe_place`: no function is known to return right after the commit, so the fix mode writes no
 //! attribute.
 //!
-//! `obstacle` in `comparison/placement.rs` decides that.
+//! `obstacle` in `comparison/placement.rs` decides that, and `own_loader` in `fix/refusals.rs` for a
+//! helper of a cached function.
 
 use super::Run;
 use crate::comparison::Obstacle;
@@ -40,6 +41,15 @@ pub(crate) fn reason(run: &Run, write: FunctionId, obstacle: Obstacle) -> String
     format!("{why} [no_safe_place]")
 }
 
+/// `ensure_row(db, user).await?` in a cached function that then reads that row.
+pub(crate) fn reason_in_loader(run: &Run, write: FunctionId, read: FunctionId) -> String {
+    format!(
+        "{} calls {} and reads its table, so an attribute may invalidate each of those loads [no_safe_place]",
+        run.quoted(read),
+        run.quoted(write)
+    )
+}
+
 /// `own` is the attribute for the function called `name`, and `plain` that for any other.
 pub(crate) fn fix(obstacle: Obstacle, name: &str, own: &str, plain: &str) -> String {
     match obstacle {
@@ -48,7 +58,6 @@ pub(crate) fn fix(obstacle: Obstacle, name: &str, own: &str, plain: &str) -> Str
                 "if {name} returns right after the write, add {own} to it. Otherwise move the write to a new function"
             )
         }
-        Obstacle::Lazy => format!("make {name} an `async fn` that awaits the write, and add {own} to it"),
         Obstacle::NotRun => format!("add {plain} to each function that runs the statement of {name}"),
         Obstacle::Prepared => {
             format!("prepare the statement in the function that runs it, and add {plain} to that function")
@@ -60,7 +69,10 @@ pub(crate) fn fix(obstacle: Obstacle, name: &str, own: &str, plain: &str) -> Str
             )
         }
         Obstacle::NotCommitted => format!("add {plain} to the function that calls {name} and commits"),
-        Obstacle::Cached => format!("move the write out of {name}, to a function with {plain}"),
+        Obstacle::Cached => format!(
+            "if few loads write, add {plain} to a new function that {name} calls to write and commit. \
+            Otherwise remove its `#[cached]`"
+        ),
         _ => format!("add {plain} to a new function that {name} calls to write and commit"),
     }
 }

@@ -16,7 +16,7 @@ pub(super) fn failures<'a>(run: &Run<'a>) -> Vec<Failure<'a>> {
             let library = &run.program.source.functions[id].path[0];
             let text = format!(
                 "`{name}` has `#[{attribute}]`, but is not linked into this test\n  \
-                 fix: move the test to the binary, add `use {library} as _;` for a library, or enable its feature\n  \
+                 fix: move the test to the binary, add `use {library} as _;` for a library, or run the test with its feature\n  \
                  or: add `.{exception}({name:?}, \"why\")`, which leaves it unchecked"
             );
             failures.push(run.at_function(id, text));

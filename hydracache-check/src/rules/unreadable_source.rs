@@ -7,7 +7,11 @@ use crate::source::Unreadable;
 pub(super) fn failures<'a>(run: &Run<'a>) -> Vec<Failure<'a>> {
     let all = run.program.source.unreadable.iter().chain(&run.program.schema.unreadable);
     all.map(|Unreadable { file, line, what }| {
-        Failure::at(file, *line, format!("{what}\n  fix: correct it, or add `.skip_path({file:?}, \"why\")`"))
+        Failure::at(
+            file,
+            *line,
+            format!("{what}\n  fix: correct it if wrong, or add `.skip_path({file:?}, \"why\")`"),
+        )
     })
     .collect()
 }

@@ -13,7 +13,7 @@ pub(crate) fn reason(run: &Run, function: FunctionId, why: Unwritable) -> String
         Unwritable::NoDependency => "its crate does not always depend on `hydracache`",
         Unwritable::LocalError => "its future would not be `Send`. Return `Box<dyn Error + Send + Sync>`",
         Unwritable::NamedLikeTransaction => {
-            "an argument's type is named like a transaction. Rename it, or add `at = \"always\"`"
+            "an argument's type is named like a transaction. If it is not one, rename it or add `at = \"always\"`"
         }
         Unwritable::HasVariant => "it has a variant for another `cfg`, which needs tags too",
         Unwritable::NoList => "its `tags` are not a list",

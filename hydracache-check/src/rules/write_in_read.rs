@@ -19,7 +19,7 @@ pub(super) fn failures<'a>(run: &Run<'a>) -> Vec<Failure<'a>> {
     let names: Vec<_> = writers.iter().map(|&id| run.name(id)).collect();
     let text = format!(
         "a hit skips the write in `{}`\n  \
-         fix: move the write to a caller that is not cached\n  \
+         fix: remove `#[cached]`, and cache only a part that does not write\n  \
          or, if it should run only on a miss: add `{}` to the check",
         names.join("`, `"),
         join(names.iter().map(|name| format!(".allow_pair({name:?}, {name:?}, \"why\")")), "")

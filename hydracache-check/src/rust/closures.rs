@@ -235,8 +235,7 @@ impl<'a> Walk<'a> {
     }
 
     fn method_call(&mut self, call: &ExprMethodCall, fate: Fate) {
-        let is_pending = fate.is_apart() || (fate != Fate::Finishes && self.scope.function.is_async());
-        if is_pending && is_future_of_sqlx(call) {
+        if is_future_of_sqlx(call) && self.may_be_pending(fate) {
             self.fates.insert(call.method.span().start(), Fate::Unknown);
         }
         let name = name_of(&call.method);
@@ -263,6 +262,13 @@ impl<'a> Walk<'a> {
         }
         let is_finished = fate == Fate::Finishes || name == "join";
         self.value(&call.receiver, if is_finished { Fate::Finishes } else { Fate::Unknown });
+    }
+
+    /// Whether a statement with this fate may run later. Blocking code has run it, unless a task gets it.
+    fn may_be_pending(&self, fate: Fate) -> bool {
+        fate.is_apart()
+            || (fate != Fate::Finishes && self.scope.function.is_async())
+            || (fate == Fate::Unknown && self.scope.has_join_set())
     }
 
     /// Whether it is a parameter that the code after this place does not mention, and that code waits for no

@@ -65,7 +65,7 @@ fn is_lazy_type(name: &str) -> bool {
     is_future_type(name) || name.ends_with("Stream") || name == "Iterator"
 }
 
-fn is_query_type(name: &str) -> bool {
+pub(super) fn is_query_type(name: &str) -> bool {
     matches!(name, "str" | "Query" | "QueryAs" | "QueryScalar" | "QueryBuilder" | "RawSql" | "SqlQuery")
         || name.ends_with("Statement")
 }

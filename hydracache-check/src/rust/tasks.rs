@@ -2,13 +2,17 @@
 //!
 //! It also knows what the functions of other crates do with a closure.
 
-use syn::Expr;
+use syn::{Expr, Pat, Stmt};
 
 use super::callees::Usage;
+use super::execution::is_query_type;
 use super::scope::{Scope, has_type};
 use super::strings::root_of;
-use crate::source::{Macros, Node, Searchable, called_name, called_path, last_word, name_of, words};
-use crate::vocabulary::drivers::begins_transaction;
+use crate::source::{
+    FunctionId, Macros, Node, Searchable, called_name, called_path, last_word, name_of, untyped, words,
+    wrapped_in,
+};
+use crate::vocabulary::drivers::{self, begins_transaction};
 
 const SPAWNS: [&str; 3] = ["spawn", "spawn_blocking", "spawn_local"];
 
@@ -41,6 +45,53 @@ impl Scope<'_> {
             || has_type(&self.types_of(expr), |name| name == "Handle")
     }
 
+    /// Whether the function has a `JoinSet`, which spawns each future that is collected into it.
+    pub(super) fn has_join_set(&self) -> bool {
+        let is_join_set = |node: Node| {
+            let types = match node {
+                Node::Type(written) => self.types_in(self.function.module, written),
+                Node::Expr(expr @ (Expr::Call(_) | Expr::Field(_))) => self.types_of(expr),
+                Node::Expr(expr @ Expr::Struct(built)) => {
+                    let own = self.types_of(expr);
+                    built.fields.iter().flat_map(|field| self.types_of_field(&own, &field.member)).collect()
+                }
+                _ => return false,
+            };
+            has_type(&types, |name| name == "JoinSet")
+        };
+        self.function.signature.iter().any(|own| own.any_node(Macros::Skipped, is_join_set))
+            || self.function.body.any_node(Macros::Skipped, is_join_set)
+    }
+
+    /// Whether the code may send a statement whose text is elsewhere.
+    pub(super) fn may_send_statement(&self, code: &Expr) -> bool {
+        code.any_node(Macros::Parsed, |node| {
+            let Node::Expr(expr) = node else { return false };
+            let Some(name) = called_name(expr).map(name_of) else { return false };
+            if !drivers::sends_statement(&name) {
+                return false;
+            }
+            let own = match (expr, called_path(expr)) {
+                (Expr::MethodCall(call), _) => {
+                    self.methods_of(&self.types_of(&call.receiver), &name, call.args.len() + 1)
+                }
+                (_, path) => self.functions_at(&path.map(words).unwrap_or_default(), None),
+            };
+            own.is_empty() || own.into_iter().any(|id| self.may_run_given_text(id))
+        })
+    }
+
+    /// Tells `execute_sql(sql)` from a function that only has a driver's name, such as `fetch_preview(id)`.
+    fn may_run_given_text(&self, callee: FunctionId) -> bool {
+        let mut scope = Scope::new(self.index, self.index.function(callee));
+        scope.declare_parameters();
+        let body = &scope.function.body;
+        let is_text = |name: &str| name == "String" || is_query_type(name);
+        let takes_text = scope.variables.iter().any(|parameter| has_type(&parameter.types, is_text));
+        let has_own_text = body.any_node(Macros::Parsed, |node| matches!(node, Node::Text(_)));
+        (takes_text || !has_own_text) && has_call(body, |name| drivers::may_run_statement(name, false))
+    }
+
     /// What this function does to the cached calls in its arguments. `None` if it makes no difference.
     pub(super) fn tracking_in(&self, path: &[String]) -> Option<Tracking> {
         match &**path.last()? {
@@ -60,15 +111,32 @@ impl Scope<'_> {
     }
 }
 
-/// Whether it is a loop that has no exit, or that waits for a timer or a channel.
+/// The call in `spawn(..);`, `let _task = spawn(..);` or `drop(spawn(..));`. Nothing can await that task.
+pub(super) fn dropped_spawn(statement: &Stmt) -> Option<&syn::ExprCall> {
+    let value = match statement {
+        Stmt::Expr(expr, Some(_)) => wrapped_in(expr, "drop").unwrap_or(expr),
+        Stmt::Local(syn::Local { pat, init: Some(init), .. }) => match untyped(pat) {
+            Pat::Wild(_) => &init.expr,
+            Pat::Ident(unused) if name_of(&unused.ident).starts_with('_') => &init.expr,
+            _ => return None,
+        },
+        _ => return None,
+    };
+    let Expr::Call(call) = value else { return None };
+    is_spawn(&name_of(called_name(value)?)).then_some(call)
+}
+
+/// Whether it is a loop that ends only with an error or with its channel. One with another exit may be a
+/// retry.
 pub(super) fn is_worker_loop(expr: &Expr) -> bool {
-    if !matches!(expr, Expr::Loop(_) | Expr::While(_)) {
-        return false;
-    }
+    let receives = |node: Node| matches!(node, Node::Expr(Expr::MethodCall(call)) if call.method == "recv");
+    let is_endless = match expr {
+        Expr::Loop(_) => true,
+        Expr::While(each) => each.cond.any_node(Macros::Parsed, receives),
+        _ => false,
+    };
     let leaves = |node: Node| matches!(node, Node::Expr(Expr::Break(_) | Expr::Return(_)));
-    let waits = |node: Node| matches!(node, Node::Expr(Expr::MethodCall(call)) if call.method == "tick" || call.method == "recv");
-    let has_exit = matches!(expr, Expr::While(_)) || expr.any_node(Macros::Parsed, leaves);
-    !has_exit || expr.any_node(Macros::Parsed, waits)
+    is_endless && !expr.any_node(Macros::Parsed, leaves)
 }
 
 /// Whether it is a loop that may wait for something other than the database, as for a socket.

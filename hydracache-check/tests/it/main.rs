@@ -24,6 +24,7 @@ mod programs;
 mod project;
 mod pruning;
 mod questions;
+mod return_types;
 mod rows;
 mod rules;
 mod schema;

@@ -188,7 +188,7 @@ fn each_refusal_has_its_reason_and_a_fix_that_fits() {
         ),
         (
             "#[cached] fn f() { WRITE; }",
-            "on each hit [no_safe_place]\n  fix: move the write out of `f`, to a function with NEW",
+            "on each hit [no_safe_place]\n  fix: if few loads write, add NEW to a new function that `f` calls to write and commit. Otherwise remove its `#[cached]`",
         ),
         (
             "fn f(tx: &mut Transaction<'_, Pg>) { WRITE; }",
@@ -196,7 +196,7 @@ fn each_refusal_has_its_reason_and_a_fix_that_fits() {
         ),
         (
             "fn f() -> BoxFuture { WRITE }",
-            "before the write [no_safe_place]\n  fix: make `f` an `async fn` that awaits the write, and add NEW",
+            "before the write [no_safe_place]\n  fix: add NEW to a new function that `f` calls",
         ),
         (
             "fn f() -> Query { WRITE }",

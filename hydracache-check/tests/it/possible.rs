@@ -5,6 +5,7 @@ use crate::project::{Project, assert_cases, assert_contains, failures, listed, p
 
 const OFFERS: &str = include_str!("programs/offers.rs");
 const HIDE: &str = r#"fn f() { query("update offers set hidden = 1").execute(db); }"#;
+const LISTED: &str = "offer (after f; the fix mode covers it)";
 const PART: &str = r#"fn load_part() { query("select hidden from offers"); }
     use programs::offers::part;"#;
 
@@ -83,13 +84,64 @@ fn a_script_that_creates_a_table_may_change_others() {
     assert_eq!(possible_with("create table offers (id integer); insert into offers values (1);"), "");
 }
 
+/// What fails and what is listed, if `offer` has this body.
+fn stale_with(code: &str) -> String {
+    let project = Project::with_store(&format!("{PART} {HIDE} fn load() {{ {code} }}"), "");
+    let check = || project.with_offers().allow_read("part", "another test's");
+    [pairs(check()), listed(check(), "possibly_stale")].concat()
+}
+
+#[test]
+fn a_part_that_is_collected_into_a_join_set_is_possible() {
+    let cases = [
+        ("let all: JoinSet<_> = ids.map(|id| part(id)).collect();", LISTED),
+        ("ids.map(part).collect::<tokio::task::JoinSet<_>>().join_all().await", LISTED),
+        ("JoinSet::from_iter([async { part(1) }])", LISTED),
+        ("let mut all = JoinSet::new(); all.extend(ids.map(|id| part(id)));", LISTED),
+        (
+            "fn all(work: Vec<BoxFuture>) { JoinSet::from_iter(work) } all(vec![Box::pin(async { part(1) })])",
+            LISTED,
+        ),
+        ("let all: JoinSet<_> = ids.map(|id| tracked(async move { part(id) })).collect();", ""),
+        ("let all: Vec<_> = ids.map(|id| part(id)).collect();", ""),
+    ];
+    assert_cases(&cases, stale_with);
+}
+
+#[test]
+fn a_prefetch_in_a_detached_task_is_possible() {
+    let cases = [
+        ("tokio::spawn(async move { part(1) });", LISTED),
+        ("let _ = std::thread::spawn(move || part(1));", LISTED),
+        ("let _task = tokio::task::spawn_blocking(move || part(1));", LISTED),
+        ("drop(tokio::spawn(async move { part::refresh(1) }));", LISTED),
+        ("fn warm() { part(1); } tokio::spawn(async move { warm() });", LISTED),
+        ("tokio::spawn(async move { tasks.spawn(async { part(1) }); });", LISTED),
+        ("tokio::spawn(async move { part(2) }); part(1)", LISTED),
+        ("tokio::spawn(async move { part(2) }); part::uncached(1)", "f>offer"),
+        ("tokio::spawn(async move { part(1) }).await;", "f>offer"),
+        ("let task = tokio::spawn(async move { part(1) }); wait_for(task)", "f>offer"),
+        ("tokio::spawn(tracked(async move { part(1) }));", ""),
+    ];
+    assert_cases(&cases, stale_with);
+}
+
+#[test]
+fn the_fix_mode_covers_both_kinds_of_task() {
+    for code in [
+        "thread::spawn(move || sender.send(state(id))); answer.recv()",
+        "JoinSet::from_iter(ids.map(|_| state(id)))",
+    ] {
+        let worker = include_str!("programs/worker.rs");
+        let worker = worker.replace("thread::spawn(move || state(id)).join().unwrap_or_default()", code);
+        let copy = Checkout::of("worker", &worker, &[]);
+        copy.fix().unwrap_err();
+        assert_contains(&copy.linked_text(), "#[cached(tags = [\"jobs.rows\"])]\nfn on_plain_thread");
+    }
+}
+
 #[test]
 fn a_part_in_a_group_of_tasks_is_not_followed() {
-    let stale_with = |code: &str| {
-        let project = Project::with_store(&format!("{PART} {HIDE} fn load() {{ {code} }}"), "");
-        let check = || project.with_offers().allow_read("part", "another test's");
-        [pairs(check()), listed(check(), "possibly_stale")].concat()
-    };
     assert_eq!(stale_with("tasks.spawn(async move { part(1) });"), "f>offer");
     assert_eq!(stale_with("thread::scope(|scope| scope.spawn(|| part(1)).join());"), "f>offer");
     assert_eq!(stale_with("Handle::current().spawn(async move { part(1) }).await"), "f>offer");

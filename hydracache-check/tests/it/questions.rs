@@ -55,7 +55,7 @@ fn the_fix_mode_asks_before_the_first_tag_of_such_a_read() {
     let copy = Checkout::of("offers", OFFERS, &[("store/lib.rs", &store)]);
     let report = copy.fix().unwrap_err();
     assert_contains(&report, "`offer` uses `Utc::now`, so its result changes without a write");
-    assert_contains(&report, "\n  fix: cache the row with its end, and compare that with the clock");
+    assert_contains(&report, "\n  fix: remove `#[cached]` from `offer`, and cache only a part");
     assert_contains(&report, r#"add `.allow_clock("offer", "why")`"#);
     assert!(!report.contains("offers.rows"), "{report}");
     assert_eq!(copy.linked_text(), OFFERS);
@@ -173,6 +173,39 @@ fn the_fix_mode_asks_about_such_a_read_until_an_exception_answers() {
         let summary = Checkout::of("offers", OFFERS, &[store, ("exception.txt", answer)]).fix().unwrap();
         assert!(!summary.contains("on a miss") && !summary.contains("not needed"), "{summary}");
     }
+}
+
+#[test]
+fn a_helper_that_would_invalidate_its_own_loader_is_a_question() {
+    let fix_with = |own_table: &str| {
+        let store = format!(
+            r#"fn add_and_read() {{ ensure(); query("select count(*) from {own_table}"); }}
+            fn ensure() {{ query("insert into offers (id) values (1) on conflict do nothing").execute(db); }}
+            fn load() {{ query("select count(*) from offers"); }}"#
+        );
+        let answer = ("exception.txt", "pair position position");
+        let copy = Checkout::of("offers", OFFERS, &[("store/lib.rs", &store), answer]);
+        (copy.fix().unwrap_err(), copy.text("store/lib.rs").contains("invalidates"))
+    };
+    let (report, is_written) = fix_with("offers");
+    assert!(!is_written, "{report}");
+    assert_contains(
+        &report,
+        "`position` calls `ensure` and reads its table, so an attribute may invalidate each of those loads [no_safe_place]\n  \
+         fix: remove `#[cached]` from `position`, and run the fix mode again\n  \
+         or, if few loads call it: add `#[hydracache::invalidates(tags = [\"offers.rows\"])]` to `ensure`",
+    );
+    assert!(fix_with("clicks").1);
+}
+
+#[test]
+fn a_pasted_attribute_answers_that_question() {
+    let released = include_str!("programs/released/v0_1_32.rs");
+    let copy = Checkout::of("released/v0_1_32", released, &[("exception.txt", "pair lamp lamp")]);
+    // Another read's computed key may hide the column that `ward` selects by.
+    let report = copy.prune().unwrap_err();
+    assert_contains(&report, "changed the attributes of `ward`, `rename_ward`\n");
+    assert!(!report.contains("add_desk"), "{report}");
 }
 
 #[test]

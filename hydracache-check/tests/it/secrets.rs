@@ -23,6 +23,12 @@ fn a_hashed_token_is_in_no_tag_of_any_function() {
         "&str => &[u8]; String => Vec<u8>; token text => token blob",
         "&str => Uuid; String => Uuid; token text => token uuid",
         "login(token: &str) => login(token: &Secret); bind(token).fetch_one => bind(token.expose()).fetch_one",
+        "login(token: &str) => login(token: &Secret)",
+        "login(token: &str) => login(header: &str); bind(token).fetch_one => bind(parsed).fetch_one",
+        "login(token: &str) -> Result<(String, i64), ()> { => login(token: &Secret) -> Result<(String, i64), ()> { find(token.expose()) } \
+            fn find(token: &str) -> Result<(String, i64), ()> {",
+        "login(token: &str) -> Result<(String, i64), ()> { => login(token: &Secret) -> Result<(String, i64), ()> { find(token) } \
+            fn find(token: &str) -> Result<(String, i64), ()> {",
     ];
     assert_cases(&cases.map(|edits| (edits, "logins.member logins.rows")), |edits| {
         let copy = edited(edits);
@@ -33,6 +39,15 @@ fn a_hashed_token_is_in_no_tag_of_any_function() {
         tags.dedup();
         tags.join(" ")
     });
+}
+
+#[test]
+fn a_constant_beside_a_hashed_key_is_no_secret() {
+    for constant in ["\"guest\"", "GUEST", "Kind::Guest"] {
+        let copy = edited(&format!("bind(token).fetch_one => bind({constant}).fetch_one"));
+        copy.fix().unwrap_err();
+        assert_contains(&copy.linked_text(), "logins.token:{token}");
+    }
 }
 
 #[test]

@@ -234,14 +234,15 @@ fn the_triggers_of_a_change_feed_are_harmless() {
     assert_eq!(failures(project.with_club().directory(triggers)), "");
 }
 
+/// `AFTER UPDATE OF id` would be the columns that it mentions, and would stop it from copying a new motto.
 #[test]
-fn a_trigger_that_copies_columns_gets_the_advice_to_name_them() {
+fn the_report_does_not_advise_to_narrow_a_trigger() {
     let trigger = "create trigger copy after update EVENT on teams begin
-        delete from badges where name = old.name and user_id = old.id; end;";
-    let report_of =
-        |event: &str, write: &str| failures(in_club(&trigger.replace("EVENT", event), write).with_club());
-    let advice = "create it with `AFTER UPDATE OF id, name ON teams`";
-    assert_contains(&report_of("", "update teams set motto = 'a'"), advice);
-    assert_eq!(report_of("of id, name", "update teams set motto = 'a'"), "");
-    assert!(!report_of("", "update teams set name = 'a'").contains(advice));
+        insert into badges (name) select motto from teams where id = new.id; end;";
+    let report_of = |event: &str| {
+        failures(in_club(&trigger.replace("EVENT", event), "update teams set motto = 'a'").with_club())
+    };
+    assert_contains(&report_of(""), "(through the trigger copy)");
+    assert!(!report_of("").contains("UPDATE OF"));
+    assert_eq!(report_of("of id, name"), "");
 }

@@ -3,7 +3,7 @@
 use super::selection::{Column, Selection};
 use super::{row_tags, written};
 use crate::comparison::Gap;
-use crate::model::effects::{ALL, Kind, Use};
+use crate::model::effects::{ALL, Kind, Refused, Use};
 use crate::program::Program;
 use crate::source::{FunctionId, reachable};
 
@@ -38,8 +38,6 @@ pub(crate) enum Reason {
     /// The function with the statement has it from an argument, but this caller passes something else.
     NotPassed(String),
     OtherType(String),
-    /// The statement selects its row by the primary key.
-    NotInFilter(String),
     Unknown(String),
 }
 
@@ -136,7 +134,6 @@ fn of_read<'a>(program: &Program<'a>, read: FunctionId, used: &'a Use) -> Found 
 fn of_write(program: &Program, gap: &Gap, column: &str, lost: Lost) -> Found {
     let change = &gap.concern.change;
     let name = column.to_owned();
-    let knows_key = program.schema.key_of(&change.table).is_some_and(|key| change.before.contains_key(key));
     let binding = if lost == Lost::NewValue { change.after.get(column) } else { change.before.get(column) };
     let reason = match (binding, change.refused.get(column)) {
         (Some(binding), _) if program.values_in(gap.responsible, binding).is_none() => {
@@ -147,25 +144,47 @@ fn of_write(program: &Program, gap: &Gap, column: &str, lost: Lost) -> Found {
         }
         (Some(binding), _) if !binding.values.iter().any(|value| value.is_result()) => Reason::Inexact(name),
         (None, Some(code)) => binds(program, gap.write, code),
-        (None, None) if lost == Lost::OldValue && knows_key => Reason::NotInFilter(name),
         _ => Reason::Unknown(name),
     };
     ((gap.write, gap.line), reason)
 }
 
-/// For `row.vehicle_id`, it looks for the argument that another statement has bound to a `vehicle_id`.
 fn binds(program: &Program, function: FunctionId, code: &str) -> Reason {
-    let field = code.trim_end_matches(".clone()").rsplit_once('.').map_or("", |(_, field)| field);
+    Reason::Binds { code: code.to_owned(), namesake: namesake(program, function, code) }
+}
+
+/// For `row.vehicle_id`, the one argument that each statement which may have returned `row` binds to its
+/// `vehicle_id`. Binding any other argument could change other rows.
+fn namesake(program: &Program, function: FunctionId, code: &str) -> Option<String> {
+    let (row, field) = code.trim_end_matches(".clone()").rsplit_once('.')?;
+    let start = format!("{}.", row.trim_start_matches('&'));
+    let may_return_row = |table: &str, refused: &Refused| {
+        let needs_row = refused.values().any(|own| own.trim_start_matches('&').starts_with(&start));
+        !needs_row && program.schema.has_column(table, field)
+    };
+    let helpers = reachable([function], |id| program.effects[id].callees.clone());
     let mut bindings = Vec::new();
-    for helper in reachable([function], |id| program.effects[id].callees.clone()) {
-        for statement in &program.effects[helper].statements {
-            bindings.extend(statement.changes.iter().filter_map(|change| change.after.get(field)));
-            bindings.extend(statement.uses.iter().filter_map(|used| used.bindings.get(field)));
+    for statement in helpers.into_iter().flat_map(|id| &program.effects[id].statements) {
+        for change in &statement.changes {
+            // In a move, the field is the old value and the argument the new one.
+            if change.kind != Kind::Insert && change.sets(field) {
+                return None;
+            }
+            if change.cascade_of.is_none() && may_return_row(&change.table, &change.refused) {
+                bindings.extend(change.bindings_of(field)?);
+            }
+        }
+        // A write uses its own table for `returning`.
+        let is_read = |used: &&Use| statement.changes.iter().all(|change| change.table != used.table);
+        let reads = statement.uses.iter().filter(is_read);
+        for used in reads.filter(|used| may_return_row(&used.table, &used.refused)) {
+            bindings.push(used.bindings.get(field)?);
         }
     }
-    let mut ids = bindings.into_iter().filter_map(|own| program.ids_in(function, &[own])).flatten();
-    let namesake = ids.find(|id| !id.is_result() && !id.is_in_list());
-    Reason::Binds { code: code.to_owned(), namesake: namesake.map(|id| id.placeholder()) }
+    match Vec::from_iter(program.ids_in(function, &bindings)?).as_slice() {
+        [id] if !id.is_result() && !id.is_in_list() => Some(id.placeholder()),
+        _ => None,
+    }
 }
 
 fn start_of(program: &Program, function: FunctionId) -> (FunctionId, usize) {

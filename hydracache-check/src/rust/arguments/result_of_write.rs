@@ -12,10 +12,7 @@ use super::runs::Runs;
 use crate::model::bindings::{Type, Value};
 use crate::model::outcome::Outcome;
 use crate::rust::scope::Scope;
-use crate::source::{
-    Macros, Node, Searchable, is_written_out, last_word, lone_name, name_of, options, untyped,
-    without_errors, wrapped_in,
-};
+use crate::source::{is_written_out, last_word, lone_name, name_of, untyped, without_errors, wrapped_in};
 use crate::sql::{Fetched, Returned};
 
 /// Notes in each run which of its outcomes and parameters the function returns.
@@ -75,34 +72,6 @@ pub(super) fn success_type<'a>(scope: &Scope<'a>) -> Option<&'a syn::Type> {
         return None;
     }
     first_argument(&named.path)
-}
-
-/// Whether the attributes take its `Result` for a plain value, so that `{result.id}` would not compile. They
-/// do for an alias such as `Res<T>` with generics, `Self` or a borrow: see `is_open` in `hydracache-macros`.
-pub(in crate::rust) fn hides_result(scope: &Scope) -> bool {
-    let function = scope.function;
-    let Some(signature) = &function.signature else { return false };
-    let ReturnType::Type(_, returned) = &signature.output else { return false };
-    let is_named = matches!(&**returned, syn::Type::Path(own) if last_word(&own.path).ends_with("Result"));
-    let mut all_options = function.attributes.iter().flat_map(options::options);
-    if is_named || success_type(scope).is_none() || all_options.any(|own| options::is_named(&own, "returns"))
-    {
-        return false;
-    }
-    let has_parameters = |generics: &syn::Generics| generics.params.len() > generics.lifetimes().count();
-    // Only `#[cached_impl]` shows the generics of an `impl` block, and only to `#[cached]`.
-    let sees_block =
-        ["cached", "cached_impl"].iter().all(|name| scope.index.source.has_attribute(function, name));
-    let is_generic = has_parameters(&signature.generics)
-        || (sees_block && has_parameters(&function.outer_generics))
-        || signature.any_node(Macros::Skipped, |node| matches!(node, Node::Type(syn::Type::ImplTrait(_))));
-    let is_open = returned.any_node(Macros::Skipped, |node| match node {
-        Node::Type(syn::Type::Reference(own)) => own.lifetime.is_none(),
-        Node::Lifetime(lifetime) => lifetime.ident != "static",
-        Node::Name(name) => name == "Self",
-        _ => false,
-    });
-    is_generic || is_open
 }
 
 /// The index of the `let` that a name means in the statement at this index.

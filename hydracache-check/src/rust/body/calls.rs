@@ -1,7 +1,7 @@
 //! Records the calls in a body.
 
 use std::collections::BTreeSet;
-use std::mem;
+use std::{mem, ptr};
 
 use syn::visit::{self, Visit};
 use syn::{Expr, ExprCall, ExprMethodCall, Ident};
@@ -39,6 +39,9 @@ impl Body<'_> {
             self.effects.pools.entry(callee).or_insert_with(|| pools.clone()).retain(|at| pools.contains(at));
             let is_future = self.scope.index.function(callee).is_async() && usage != Usage::Awaited;
             match self.tracking {
+                Tracking::Untracked if self.is_detached => {
+                    *self.effects.detached.entry(callee).or_default() += 1;
+                }
                 Tracking::Untracked => drop(self.effects.untracked.insert(callee)),
                 Tracking::Direct if !is_future => {}
                 Tracking::Direct | Tracking::Deferred => drop(self.effects.deferred.insert(callee)),
@@ -156,11 +159,14 @@ impl Body<'_> {
 
         let inside = self.scope.tracking_in(&path).unwrap_or(self.tracking);
         let outside = mem::replace(&mut self.tracking, inside);
+        let was_detached = self.is_detached;
+        self.is_detached |= self.dropped_spawn.take_if(|own| ptr::eq(*own, call)).is_some();
         let before = self.strings.texts.len();
         let pending = self.pending_queries;
         let visit = if is_wrapper(name) { Self::visit_expr } else { Self::visit_handed_on };
         call.args.iter().for_each(|argument| visit(self, argument));
         self.tracking = outside;
+        self.is_detached = was_detached;
         if name == "sql_query" {
             self.strings.note_sql_query(before);
         }

@@ -9,8 +9,7 @@ use super::Body;
 use crate::model::completion::{Connection, Task};
 use crate::rust::callees::Usage;
 use crate::rust::known::Fate;
-use crate::rust::tasks::{commits_outer_transaction, has_call, is_worker_loop, may_be_worker_loop};
-use crate::vocabulary::drivers;
+use crate::rust::tasks::{commits_outer_transaction, is_worker_loop, may_be_worker_loop};
 
 impl Body<'_> {
     pub(super) fn visit_used(&mut self, expr: &Expr, usage: Usage) {
@@ -53,7 +52,7 @@ impl Body<'_> {
             lines: span.start().line..=span.end().line,
             callees: self.effects.callees.clone(),
             has_invalidation: self.effects.invalidations.len() > invalidations,
-            sends_statement: has_call(expr, drivers::sends_statement),
+            sends_statement: self.scope.may_send_statement(expr),
             commits: commits_outer_transaction(expr),
             is_left_to_caller: false,
         };

@@ -8,14 +8,14 @@ mod steps;
 use syn::visit::{self, Visit};
 use syn::{BinOp, Expr, Pat, Stmt};
 
-use super::arguments::{Runs, add_result, hides_result, outcome_of, returns_early};
+use super::arguments::{Runs, add_result, hides_result, outcome_of, returns_early, returns_option};
 use super::callees::Usage;
 use super::closures::Closures;
 use super::execution;
 use super::index::Index;
 use super::scope::{List, Scope, Types};
 use super::strings::{Strings, is_builder};
-use super::tasks::Tracking;
+use super::tasks::{Tracking, dropped_spawn};
 use super::text::{arguments, without_conversions};
 use crate::model::effects::Effects;
 use crate::schema::Schema;
@@ -60,6 +60,10 @@ struct Body<'a> {
     strings: Strings,
     runs: Runs<'a>,
     tracking: Tracking,
+    /// The current statement's spawn, if the statement drops its handle.
+    dropped_spawn: Option<*const syn::ExprCall>,
+    /// Whether it is inside such a task.
+    is_detached: bool,
     /// How many queries so far were in a closure or a future, which a call around them may run.
     pending_queries: usize,
     /// The list whose elements the next closure gets.
@@ -83,6 +87,7 @@ impl<'a> Body<'a> {
         let effects = Effects {
             outcome,
             hides_result: hides_result(&scope),
+            returns_option: returns_option(&scope),
             returns_early: index.has_orm && returns_early(&function.body.stmts),
             completion: execution::read(&scope),
             shares_entries_of: shared.and_then(|path| scope.functions_at(&words(&path), None).pop()),
@@ -95,6 +100,8 @@ impl<'a> Body<'a> {
             strings: Strings::default(),
             runs: Runs::of(id, returned_call),
             tracking: Tracking::Direct,
+            dropped_spawn: None,
+            is_detached: false,
             pending_queries: 0,
             elements: None,
             has_begun: false,
@@ -106,6 +113,9 @@ impl<'a> Body<'a> {
             add_result(&self.scope, &mut self.runs, self.effects.outcome.as_ref());
             self.runs.bind(&mut self.strings.texts);
         }
+        let Effects { deferred, passed, completion, .. } = &self.effects;
+        let has_work = !deferred.is_empty() || !passed.is_empty() || completion.takes_code;
+        self.effects.signs.spawns_value |= has_work && self.scope.has_join_set();
         self.strings.add_statements(&self.scope, schema, &mut self.effects);
         self.effects
     }
@@ -306,6 +316,7 @@ impl Visit<'_> for Body<'_> {
     }
 
     fn visit_stmt(&mut self, statement: &Stmt) {
+        self.dropped_spawn = dropped_spawn(statement).map(std::ptr::from_ref);
         match statement {
             Stmt::Expr(expr, Some(_)) => self.visit_used(expr, Usage::Consumed),
             Stmt::Local(syn::Local { pat, init: None, .. }) => self.scope.declare(pat, &Types::new()),

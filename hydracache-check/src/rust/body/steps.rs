@@ -22,13 +22,15 @@ impl Body<'_> {
         let is_awaited = usage == Usage::Awaited;
         let is_query = drivers::waits_for_database(&name) && (is_awaited || !drivers::makes_statement(&name));
         let runs_transaction = ends_with_closure(arguments) && drivers::begins_transaction(&name);
+        // `select!` awaits its branches without `.await`.
+        let waits_unawaited = blocks(&name, arguments.len()) || (self.scope.is_opaque && name == "tick");
         let step = if name == "commit" || runs_transaction {
             Step::Commit
         } else if drivers::opens_transaction(&name) {
             Step::Begin
         } else if is_query || self.wraps_query(usage, pending_before) {
             Step::Query { line: line_of(at.span()) }
-        } else if blocks(&name, arguments.len()) || (is_awaited && !is_brief(&name, arguments)) {
+        } else if waits_unawaited || (is_awaited && !is_brief(&name, arguments)) {
             Step::Wait(name)
         } else {
             return;

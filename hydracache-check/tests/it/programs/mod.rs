@@ -2,6 +2,7 @@
 
 #![allow(dead_code, reason = "the check reads these functions, and nothing calls them")]
 
+mod aliases;
 mod bank;
 mod blog;
 pub(crate) mod blog_fixed;

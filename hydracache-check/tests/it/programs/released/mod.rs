@@ -11,6 +11,7 @@ mod readable_keys;
 mod v0_1_26;
 mod v0_1_28;
 mod v0_1_29;
+mod v0_1_32;
 
 struct Db;
 
