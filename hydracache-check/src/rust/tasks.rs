@@ -136,7 +136,32 @@ pub(super) fn is_worker_loop(expr: &Expr) -> bool {
         _ => false,
     };
     let leaves = |node: Node| matches!(node, Node::Expr(Expr::Break(_) | Expr::Return(_)));
-    is_endless && !expr.any_node(Macros::Parsed, leaves)
+    let ticks = |node: Node| matches!(node, Node::Expr(Expr::MethodCall(call)) if call.method == "tick");
+    let waits = || expr.any_node(Macros::Parsed, |node| receives(node) || ticks(node));
+    is_endless && (!expr.any_node(Macros::Parsed, leaves) || (waits() && !has_own_exit(expr)))
+}
+
+/// `return Err(..)`, the `break` of an inner loop, and the `return` of a closure do not count.
+fn has_own_exit(outer: &Expr) -> bool {
+    let exits = |code: &Expr, is_loop: bool| {
+        code.find_all(Macros::Parsed, |node| match node {
+            Node::Expr(Expr::Break(own)) if !is_loop || own.label.is_none() => {
+                Some(own.break_token.span.start())
+            }
+            Node::Expr(Expr::Return(own)) if !is_loop => {
+                let error = own.expr.as_deref().and_then(|value| wrapped_in(value, "Err"));
+                error.is_none().then(|| own.return_token.span.start())
+            }
+            _ => None,
+        })
+    };
+    let inner = outer.find_all(Macros::Parsed, |node| match node {
+        Node::Expr(own) if std::ptr::eq(own, outer) => None,
+        Node::Expr(own @ (Expr::Loop(_) | Expr::While(_) | Expr::ForLoop(_))) => Some(exits(own, true)),
+        Node::Expr(own @ (Expr::Closure(_) | Expr::Async(_))) => Some(exits(own, false)),
+        _ => None,
+    });
+    exits(outer, false).iter().any(|exit| !inner.iter().any(|own| own.contains(exit)))
 }
 
 /// Whether it is a loop that may wait for something other than the database, as for a socket.

@@ -29,6 +29,12 @@ fn only_its_own_invalidations_cover_a_task() {
         ("fn f() { loop { sleep(); WRITE?; } }", "f>page"),
         ("fn f() { while let Some(job) = jobs.recv().await { WRITE; } }", "f>page"),
         ("fn f() { loop { timer.tick().await; WRITE; } }", "f>page"),
+        ("fn f() { loop { timer.tick().await; for _ in 0..3 { if WRITE.is_ok() { break; } } } }", "f>page"),
+        (
+            "fn f() { loop { timer.tick().await; if let Err(error) = WRITE { return Err(error); } } }",
+            "f>page",
+        ),
+        ("fn f() { while let Ok(job) = jobs.recv() { job.map(|own| { return own; }); WRITE; } }", "f>page"),
         ("fn f() { tokio::spawn(async { WRITE; forget(); }); }", ""),
         (r#"fn f() { loop { WRITE; cache.invalidate_tag("badges_of:1"); } }"#, ""),
     ];
@@ -43,6 +49,8 @@ fn code_that_ends_before_its_function_is_covered_by_the_caller() {
         "fn f() { WRITE;\n tokio::spawn(mail()); }",
         "fn f() { loop { if WRITE.is_ok() { return; } sleep(); } }",
         "fn f() { loop { timer.tick().await; if WRITE.is_ok() { return; } } }",
+        "fn f() { 'all: loop { timer.tick().await; for _ in 0..3 { if WRITE.is_ok() { break 'all; } } } }",
+        "fn f() { loop { timer.tick().await; for _ in 0..3 { if WRITE.is_ok() { return Ok(()); } } } }",
         "fn f() { while attempts < 3 { timer.tick().await; attempts += WRITE; } }",
         "fn f() { while let Some(ready) = signals.recv().await { if WRITE.is_ok() { break; } } }",
         "fn f() { while let Some(row) = rows.next() { WRITE; } }",
