@@ -40,7 +40,36 @@ impl Program<'_> {
             return values.iter().any(|value| may_be_token(value) && !value.is_in_key(&key, 1));
         }
         // The check cannot follow the value, so it may be what the key is computed from.
-        is_computed && !used.refused.get(column).is_some_and(|code| is_public(code, &key))
+        is_computed
+            && !used.refused.get(column).is_some_and(|code| is_public(code, &key))
+            && !(self.schema.key_of(&used.table) == Some(column) && self.has_child_by_key(read, &key, used))
+    }
+
+    /// Whether the key's hidden argument selects a row that refers to this table, as a session does to its
+    /// user. The secret is then in that row, and the user's id is not one.
+    fn has_child_by_key(&self, read: FunctionId, key: &str, parent: &Use) -> bool {
+        let is_hidden = |name: &str| {
+            let is_shown_or_called =
+                key.contains(&format!("{{{name}}}")) || key.contains(&format!("{name}("));
+            words(key).any(|word| word == name) && !is_shown_or_called
+        };
+        self.reads[&read].uses.iter().filter(|child| child.table != parent.table).any(|child| {
+            let Some(table) = self.schema.tables.get(&child.table) else { return false };
+            let gets_secret = |column: &String| {
+                let values = child.bindings.get(column).and_then(|binding| self.values_in(read, binding));
+                values
+                    .is_some_and(|all| all.iter().any(|value| value.path.iter().all(|step| is_hidden(step))))
+                    || child.refused.get(column).is_some_and(|code| words(code).any(is_hidden))
+            };
+            let to_parent = table.references.iter().filter(|own| own.parent == parent.table);
+            let links: Vec<_> = to_parent.flat_map(|own| &own.columns).collect();
+            !links.is_empty()
+                && links.iter().all(|link| !child.selectors.contains(*link))
+                && child
+                    .selectors
+                    .iter()
+                    .any(|own| gets_secret(own) && table.is_unique(own, &child.selectors))
+        })
     }
 }
 
@@ -75,4 +104,8 @@ fn with_needed_spaces(code: &str) -> String {
 
 fn is_in_word(letter: char) -> bool {
     letter.is_alphanumeric() || letter == '_'
+}
+
+fn words(code: &str) -> impl Iterator<Item = &str> {
+    code.split(|letter| !is_in_word(letter)).filter(|word| !word.is_empty())
 }

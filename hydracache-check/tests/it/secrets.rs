@@ -51,6 +51,33 @@ fn a_constant_beside_a_hashed_key_is_no_secret() {
 }
 
 #[test]
+fn the_user_of_a_session_is_no_secret() {
+    const MEMBERS: &str = r#"const MEMBERS: &str = "create table members (id text primary key, name text)";
+        fn name_of(id: &str) { query("select name from members where id = ?").bind(id).fetch_one() }
+        fn rename(id: &str) { query("update members set name = 'a' where id = ?").bind(id).execute(); }"#;
+    let cases = [
+        ("token = ?\").bind(token)", "members.id"),
+        ("token = ?\").bind(digest(token))", "members.id"),
+        // Either value may be the secret.
+        ("token = ?\").bind(parsed)", ""),
+        ("member = ?\").bind(token)", ""),
+    ];
+    assert_cases(&cases, |filter| {
+        let text = format!("{TOKENS}{MEMBERS}")
+            .replace("member integer", "member text references members")
+            .replace("member: i64", "member: &str")
+            .replace("bind(member).fetch_all()", "bind(member).fetch_all().map(|_| name_of(member))")
+            .replace(
+                "token = ?\").bind(token).fetch_one()",
+                &format!("{filter}.fetch_one().map(|row| name_of(&row.1))"),
+            );
+        let copy = Checkout::of("tokens", &text, &[]);
+        copy.fix().unwrap_err();
+        if copy.linked_text().contains("members.id:{id}") { "members.id" } else { "" }.to_owned()
+    });
+}
+
+#[test]
 fn its_reason_is_the_key() {
     let reason =
         "in `login`, the key hides the value for `logins.token`, so no tag gets that possible secret";
