@@ -108,6 +108,21 @@ fn the_turn_after_a_replaced_load_is_one_for_all_waiters() {
     });
 }
 
+#[test]
+fn the_heir_of_a_load_after_a_write_is_one_of_its_own_waiters() {
+    simulate(async || {
+        let before = Source::new(&[(20, Ok(1))]);
+        for _ in 0..3 {
+            start(rates(before.clone())).await;
+        }
+        rates::invalidate().fire();
+        let after = Source::in_millis(&[(HANGS, Ok(0)), (100, Ok(2))]);
+        start(timeout(millis(100), rates(after.clone()))).await;
+        let results = at_once(200, || timeout(millis(210), rates(after.clone()))).await;
+        assert!(results.iter().all(|(_, result)| *result == Ok(Ok(2))));
+    });
+}
+
 /// As in `buffered`. One of these two would be the heir.
 #[test]
 fn an_oldest_and_a_youngest_waiter_that_are_not_polled_hold_nobody() {
