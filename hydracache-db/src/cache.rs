@@ -92,8 +92,8 @@ impl DbCache {
     /// invalidation. A stale row is then cached for about that long. It includes
     /// [`with_replicas`](Self::with_replicas).
     ///
-    /// A loader that calls `hydracache::choose_source` reads no stale row at all. A lag of zero, or of more
-    /// than 24 hours, fails each query that must load.
+    /// A loader that calls `hydracache::choose_source` reads no stale row at all. A lag of more than 24
+    /// hours fails each query that must load.
     ///
     /// ```
     /// # use std::time::Duration;

@@ -7,7 +7,7 @@ use syn::parse::ParseStream;
 use syn::{Expr, LitStr, Path};
 
 use crate::diagnostics::Errors;
-use crate::parsing::duration::read_lag;
+use crate::parsing::duration::{read_lag, takes_lag};
 use crate::parsing::options::{Accepted, Given, read_list};
 use crate::parsing::shared_options::{
     Cache, Receiver, Tags, Ttl, read_crate, read_receiver, read_switch, read_tags,
@@ -78,7 +78,7 @@ impl Defaults {
             "receiver" => self.receiver = Some(read_receiver(&option, input)?),
             "ttl" => self.ttl = Some(Ttl::read(&option, input)?),
             "lag" => {
-                let text = read_literal(input, &option.takes_literal("a duration"))?;
+                let text = read_literal(input, &takes_lag(&option))?;
                 self.lag = Some(read_lag(&text).map(|lag| (text, lag))?);
             }
             "tags" => match read_tags(&option, input)? {

@@ -246,6 +246,21 @@ fn a_function_that_refreshes() {
 }
 
 #[test]
+fn a_function_with_computed_times() {
+    let attribute = quote! {
+        ttl = |token| token.expires_at, errors = config.pause, stale_on_error = config.grace, retry_after = "5s",
+        load_timeout = config.limit, share_error = |error| error.copy(), skip(config), handle = none,
+        crate = ::hydracache
+    };
+    let item = quote! {
+        async fn token(config: &Config, account: u64) -> Result<Token, ApiError> {
+            login(config, account).await
+        }
+    };
+    compare("computed_times", &crate::cached::expand(attribute, item));
+}
+
+#[test]
 fn a_key_that_may_read_a_task_local() {
     let attribute = quote!(key = (id, scoped(name)), handle = none, adopt = "clone", crate = ::hydracache);
     let item = quote! {

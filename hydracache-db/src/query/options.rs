@@ -139,8 +139,8 @@ macro_rules! query_options_methods {
             self
         }
 
-        /// Sets the time to live, counted from the start of the load. The default is that of the cache. Reads
-        /// with a time to live of zero fail.
+        /// Sets the time to live, counted from the start of the load. The default is that of the cache. Zero
+        /// stores nothing.
         pub fn ttl(mut self, ttl: std::time::Duration) -> Self {
             self.query_options_mut().change(|options| options.ttl(ttl));
             self

@@ -4,7 +4,10 @@ use std::time::Duration;
 
 use proc_macro2::{Span, TokenStream};
 use quote::quote;
-use syn::{Lit, LitInt, LitStr};
+use syn::spanned::Spanned as _;
+use syn::{Expr, Lit, LitInt, LitStr};
+
+use super::options::OptionName;
 
 /// A duration, and where it is written.
 #[derive(Debug, Clone, Copy)]
@@ -30,6 +33,33 @@ impl SpannedDuration {
             _ => error(format!("`{number}` seconds is too long: the maximum is 292 years")),
         }
     }
+}
+
+/// The value of an option that takes a duration.
+#[derive(Debug)]
+pub(crate) enum Time {
+    Literal(SpannedDuration),
+    /// An expression of the arguments, which each load evaluates.
+    Expr(Box<Expr>),
+}
+
+impl Time {
+    pub(crate) fn is_computed(&self) -> bool {
+        matches!(self, Self::Expr(_))
+    }
+
+    pub(crate) fn span(&self) -> Span {
+        match self {
+            Self::Literal(literal) => literal.span,
+            Self::Expr(expr) => expr.span(),
+        }
+    }
+}
+
+/// The error for a `lag` that is not a string.
+pub(crate) fn takes_lag(option: &OptionName) -> String {
+    let takes = option.takes_literal_duration("processes compare it before they share a value");
+    format!("{takes}. To change it without a rebuild, set `HYDRACACHE_FUNCTIONS__<NAME>__LAG`")
 }
 
 /// Reads the value of `lag`.

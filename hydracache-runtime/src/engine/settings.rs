@@ -22,7 +22,10 @@ pub(crate) struct CacheConfig {
     pub(crate) jitter: u8,
     /// The capacity is in bytes, not in entries.
     pub(crate) in_bytes: bool,
+    /// Also 0 for a custom store, whose capacity is not known.
     pub(crate) capacity: u64,
+    /// A size of the cache is zero.
+    pub(crate) has_no_room: bool,
     /// Not used with a custom store.
     pub(crate) eviction: Eviction,
     pub(crate) max_entry_bytes: Option<u64>,
@@ -51,6 +54,21 @@ pub(crate) struct CacheConfig {
     /// Holds back the threads of the cache. Other parts refer to it weakly, because the work that it is going
     /// to start holds those parts.
     pub(crate) standby: Arc<Standby>,
+}
+
+impl CacheConfig {
+    /// What a size or a lifetime of zero does to the cache, for those who have meant "unlimited".
+    pub(crate) fn effect_of_zero(&self) -> Option<&'static str> {
+        if self.has_no_room {
+            Some("stores nothing in memory, because its size is zero")
+        } else if self.time_to_idle == Some(Duration::ZERO) {
+            Some("stores nothing by default, because its time to idle is zero")
+        } else if self.default_ttl == Some(Duration::ZERO) {
+            Some("stores nothing by default, because its TTL is zero")
+        } else {
+            None
+        }
+    }
 }
 
 impl Engine {

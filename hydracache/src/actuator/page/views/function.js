@@ -103,9 +103,11 @@ function misses(fn) {
   );
 }
 
-function ttl({ reloads, ttl_ms: ttlMs, missed, misses: all, calls }) {
+function ttl({ reloads, ttl_ms: ttlMs, options, missed, misses: all, calls }) {
   const question = 'Is the TTL right?';
-  if (!ttlMs) return area({ question, answer: 'There is none: entries stay until they are invalidated or evicted.' });
+  if (ttlMs === 0) return area({ question, answer: 'It is zero: the function stores nothing.' });
+  if (ttlMs == null && options.ttl) return area({ question, answer: ['Each load computes it: ', code(options.ttl)] });
+  if (ttlMs == null) return area({ question, answer: 'There is none: entries stay until they are invalidated or evicted.' });
   if (missed.first > calls * 0.9)
     return area({ question, answer: 'No TTL would help: hardly any key is asked for twice.' });
   if (missed.first > all * 0.9)
@@ -193,6 +195,12 @@ function loads({ load_ms: load, loads: number, load_failures: failures, lag_ms: 
 /** Calls of a cache without an annotated function have no key template. */
 const isAnnotated = (fn) => fn.key != null;
 
+/** The server sends a string without its quotes. Numbers and expressions have none. */
+function asWritten(value) {
+  const isString = /^(\d[\d_. ]*[a-z%][\w. ]*|cache|skip|clone|unlimited)$/i.test(value);
+  return isString ? `"${value}"` : value;
+}
+
 function definition(fn) {
   const belongings = facts(
     [
@@ -209,11 +217,12 @@ function definition(fn) {
   const tags = Array.isArray(fn.tags)
     ? fn.tags.length > 0 && `[${fn.tags.map((tag) => `"${tag}"`).join(', ')}]`
     : fn.tags;
+  const { ttl: computedTtl, ...others } = fn.options;
   const lines = [
     ['key', `"${fn.key}"`],
     ['tags', tags],
-    ['ttl', fn.ttl_ms != null && `"${duration(fn.ttl_ms).replace('\u00a0', '').replace('min', 'm')}"`],
-    ...Object.entries(fn.options).map(([name, value]) => [name, value === 'true' ? null : /^[\d_]+$/.test(value) ? value : `"${value}"`]),
+    ['ttl', fn.ttl_ms != null ? `"${duration(fn.ttl_ms).replace('\u00a0', '').replace('min', 'm')}"` : (computedTtl ?? false)],
+    ...Object.entries(others).map(([name, value]) => [name, value === 'true' ? null : asWritten(value)]),
   ];
   const text = lines
     .filter(([, value]) => value !== false)

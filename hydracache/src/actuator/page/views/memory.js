@@ -50,6 +50,7 @@ const ownSizeHint = () =>
 
 function whatIf(cache) {
   const question = 'What would more memory bring?';
+  if (cache.capacity_entries === 0) return area({ question, level: 1, answer: 'The cache stores nothing, because its size is zero.' });
   if (!cache.what_if) return area({ question, level: 1, answer: 'Not known: the store is a custom one.' });
   const { state, sizes, ready_in_s: left } = cache.what_if;
   const aside = h('span', { class: 'quiet' }, used(cache));
