@@ -110,7 +110,15 @@ fn a_loaded_value_that_is_discarded_may_call_the_cache() {
 fn a_rejected_value_may_call_the_cache() {
     assert_does_not_block(|callers| {
         callers.put(1);
-        let rejected = callers.view.put("1", callers.value(), CacheOptions::new().ttl(Duration::ZERO));
+        let rejected = callers.view.put("1", callers.value(), CacheOptions::new().jitter(51));
         rejected.local().unwrap_err();
+    });
+}
+
+#[test]
+fn a_value_without_a_lifetime_may_call_the_cache() {
+    assert_does_not_block(|callers| {
+        callers.put(1);
+        callers.view.put("1", callers.value(), CacheOptions::new().ttl(Duration::ZERO)).local().unwrap();
     });
 }

@@ -9,7 +9,7 @@ use hydracache_runtime::{CacheKey, CacheKeyBuilder, CacheResult, ErrorKind, Evic
 
 use crate::refresh_scene::{NANO, just_before};
 use crate::stats::assert_counted;
-use crate::support::{assert_says, cache, plain, seconds, tagged, timed};
+use crate::support::{WRAPPED, assert_says, cache, plain, seconds, tagged, timed};
 
 over_all_stores! {
     soak:
@@ -254,8 +254,8 @@ async fn invalid_bulk_calls_do_not_run_the_loader(eviction: Eviction) {
     let keys = |last: &str| ["b".to_owned(), last.to_owned()];
     let long: CacheResult<_> = cache.get_many_or_load(keys(&"k".repeat(2 << 20)), plain(), never).await;
     assert_says(long, ErrorKind::KeyTooLong, &[]);
-    let zero = cache.get_many_or_load(keys("c"), plain().ttl(seconds(0)), never).await;
-    assert_says(zero, ErrorKind::InvalidTtl, &["no_ttl"]);
+    let endless = cache.get_many_or_load(keys("c"), plain().ttl(WRAPPED), never).await;
+    assert_says(endless, ErrorKind::InvalidTtl, &["292 years"]);
     assert!(!cache.contains_key("b").await && cache.contains_key("a").await);
     let (found, _) = load(&cache, &["b"], 3).await;
     assert_eq!(found["b"], 3, "a rejected call must not leave a load behind");

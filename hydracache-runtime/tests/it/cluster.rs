@@ -9,7 +9,7 @@ use hydracache_runtime::{
     InMemoryCluster, InMemoryClusterDiscovery, InMemoryInvalidationBus,
 };
 
-use crate::support::{assert_says, soon, tagged};
+use crate::support::{WRAPPED, assert_says, soon, tagged};
 
 fn cluster() -> Arc<InMemoryCluster> {
     Arc::new(InMemoryCluster::new("orders"))
@@ -205,8 +205,8 @@ async fn invalid_settings_are_listed_and_the_node_does_not_join() {
     let wrong = builder.local(with_bus).start().await;
     assert_says(wrong, ErrorKind::Configuration, &["`payments`", "`orders`", "invalidation bus"]);
     let builder = HydraCache::member().shared_cluster(cluster.clone()).node_id("a");
-    let wrong = builder.near_cache_capacity(0).start().await;
-    assert_says(wrong, ErrorKind::Configuration, &["`max_capacity` is 0"]);
+    let wrong = builder.default_ttl(WRAPPED).start().await;
+    assert_says(wrong, ErrorKind::Configuration, &["`default_ttl`"]);
     assert_eq!(cluster.membership().nodes().epoch(), 0);
 }
 

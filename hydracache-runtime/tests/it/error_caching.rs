@@ -10,7 +10,7 @@ use hydracache_runtime::{CacheOptions, CacheResult, ErrorKind, Eviction, Refresh
 use crate::refresh_scene::{
     ENDINGS, NANO, Scene, just_before, revalidating, settle, stale_on_error, with_ttl,
 };
-use crate::support::{assert_says, plain, ready, seconds};
+use crate::support::{WRAPPED, assert_says, plain, ready, seconds};
 
 over_all_stores! {
     soak:
@@ -233,9 +233,7 @@ async fn a_bulk_read_ignores_a_cached_error_and_a_bulk_load_returns_it(eviction:
 
 async fn an_invalid_ttl_for_errors_is_an_error(eviction: Eviction) {
     let scene = Scene::empty(eviction);
-    for ttl in [Duration::ZERO, Duration::MAX] {
-        let result = scene.view.get_or_load("k", plain().cache_errors(ttl), || scene.source.load()).await;
-        assert_says(result, ErrorKind::InvalidTtl, &["cache_errors"]);
-    }
+    let result = scene.view.get_or_load("k", plain().cache_errors(WRAPPED), || scene.source.load()).await;
+    assert_says(result, ErrorKind::InvalidTtl, &["an error", "292 years"]);
     assert_eq!((scene.source.runs(), scene.cached()), (0, None));
 }

@@ -7,7 +7,7 @@ use hydracache_runtime::{
     CacheEvent, CacheEventKind, CacheEventOrigin, CacheEventRecvError, CacheEvents, Eviction, HydraCache,
 };
 
-use crate::support::{cache, kinds, only, plain, read_all, seconds, soon, tagged, timed};
+use crate::support::{WRAPPED, cache, kinds, only, plain, read_all, seconds, soon, tagged, timed};
 
 over_all_stores! {
     soak:
@@ -76,7 +76,7 @@ async fn rejected_writes_have_no_event(eviction: Eviction) {
     cache.put("k", 2_u8, plain()).await.unwrap();
     let mut events = cache.subscribe();
     assert!(!cache.fill(&token, 3_u8, plain()).unwrap(), "the fill was superseded");
-    assert!(cache.put("absent", 3_u8, plain().ttl(seconds(0))).await.is_err());
+    assert!(cache.put("absent", 3_u8, plain().ttl(WRAPPED)).await.is_err());
     assert!(cache.put("k".repeat(2 << 20), 3_u8, plain()).await.is_err());
     assert!(cache.put("absent", 3_u8, plain().tag("t".repeat(5_000))).await.is_err());
     assert!(cache.put_encoded("k", "noise", plain()).await.is_err());
@@ -85,7 +85,7 @@ async fn rejected_writes_have_no_event(eviction: Eviction) {
     cache.write_intent("k").unwrap().cancel();
     assert_eq!(kinds(&mut events), []);
     assert_eq!(cache.stats().events_published, 0);
-    assert!(cache.put("k", 3_u8, plain().ttl(seconds(0))).await.is_err());
+    assert!(cache.put("k", 3_u8, plain().ttl(WRAPPED)).await.is_err());
     assert_eq!(kinds(&mut events), [Removed], "the old value is outdated");
 }
 
@@ -167,7 +167,7 @@ async fn a_write_intent_has_the_event_of_its_result(eviction: Eviction) {
     assert_eq!(kinds(&mut events), [Stored, Removed], "neither of the overlapping intents stored its value");
     cache.put("k", 1_u8, plain()).await.unwrap();
     let intent = cache.write_intent("k").unwrap();
-    assert!(intent.put("k".repeat(9), plain().ttl(seconds(0))).await.is_err());
+    assert!(intent.put("k".repeat(9), plain().ttl(WRAPPED)).await.is_err());
     assert_eq!(kinds(&mut events), [Stored, Removed], "a rejected value removes the key");
 }
 

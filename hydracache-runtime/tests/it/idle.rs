@@ -6,7 +6,7 @@ use hydracache_runtime::testing::ManualClock;
 use hydracache_runtime::{CacheOptions, ErrorKind, Eviction, HydraCache, RefreshOptions};
 
 use crate::refresh_scene::{NANO, just_before};
-use crate::support::{assert_says, cache, plain, ready, seconds, timed};
+use crate::support::{WRAPPED, assert_says, cache, plain, ready, seconds, timed};
 
 over_all_stores! {
     an_entry_that_is_not_read_expires,
@@ -186,7 +186,7 @@ async fn idle_entries_are_swept(eviction: Eviction) {
 async fn an_invalid_time_to_idle_is_an_error_and_stores_nothing(eviction: Eviction) {
     let cache = cache(eviction);
     cache.put("k", 1_u8, plain()).await.unwrap();
-    for limit in [Duration::ZERO, Duration::MAX] {
+    for limit in [Duration::from_nanos(u64::MAX), WRAPPED] {
         let options = || CacheOptions::new().time_to_idle(limit);
         let pieces = &["time to idle"];
         assert_says(cache.put("k", 2_u8, options()).await, ErrorKind::InvalidTtl, pieces);

@@ -7,7 +7,7 @@ use std::time::Duration;
 use hydracache_runtime::{CacheOptions, ErrorKind, Eviction, HydraCache, RefreshOptions};
 
 use crate::refresh_scene::just_before;
-use crate::support::{assert_says, cache, plain, ready, seconds};
+use crate::support::{WRAPPED, assert_says, cache, plain, ready, seconds};
 
 over_all_stores! {
     soak:
@@ -16,7 +16,7 @@ over_all_stores! {
     refresh_ahead_must_be_shorter_than_the_ttl,
     the_soft_timeout_must_be_shorter_than_the_load_timeout,
     a_soft_timeout_needs_a_window_for_stale_values,
-    zero_durations_are_an_error,
+    zero_disables_a_window_or_a_timeout,
     very_long_durations_do_not_overflow,
     invalid_entry_options_are_an_error_even_with_valid_refresh_options,
 }
@@ -118,20 +118,22 @@ async fn a_soft_timeout_needs_a_window_for_stale_values(eviction: Eviction) {
     }
 }
 
-async fn zero_durations_are_an_error(eviction: Eviction) {
+async fn zero_disables_a_window_or_a_timeout(eviction: Eviction) {
     let zero = Duration::ZERO;
-    let stale_on_error = refresh().stale_on_loader_error(seconds(5));
-    for (refresh, name) in [
-        (refresh().refresh_ahead(zero), "refresh_ahead"),
-        (refresh().stale_while_revalidate(zero), "stale_while_revalidate"),
-        (refresh().stale_on_loader_error(zero), "stale_on_loader_error"),
-        (stale_on_error.retry_after(zero), "retry_after"),
-        (stale_on_error.soft_timeout(zero), "soft_timeout"),
-        (refresh().load_timeout(zero), "load_timeout"),
-        (refresh().wait_timeout(zero), "wait_timeout"),
-    ] {
-        assert_refused(&cache(eviction), with_ttl(), refresh, ErrorKind::InvalidRefresh, &[name]);
-    }
+    let windows = refresh().refresh_ahead(zero).stale_while_revalidate(zero).stale_on_loader_error(zero);
+    let all = windows.retry_after(zero).soft_timeout(zero).load_timeout(zero).wait_timeout(zero);
+    let (cache, clock) = crate::support::timed(eviction);
+    let call = |key, options, answer: Result<u8, io::ErrorKind>| {
+        let load = move || async move { answer.map_err(io::Error::from) };
+        ready(cache.get_or_load_with_refresh(key, options, all, load)).ok()
+    };
+    assert_eq!(call("endless", plain(), Ok(1)), Some(1), "no window is left that needs a time to live");
+    assert_eq!(call("k", with_ttl(), Ok(1)), Some(1));
+    clock.advance(just_before(seconds(10)));
+    assert_eq!(call("k", with_ttl(), Ok(2)), Some(1));
+    clock.advance(seconds(1));
+    assert_eq!(call("k", with_ttl(), Err(io::ErrorKind::TimedOut)), None, "no stale value");
+    assert_eq!((cache.stats().refreshes, cache.stats().load_timeouts), (0, 0));
 }
 
 /// A duration longer than the clock can count is an error or means "no limit". It must not overflow to a
@@ -167,16 +169,12 @@ async fn very_long_durations_do_not_overflow(eviction: Eviction) {
 async fn invalid_entry_options_are_an_error_even_with_valid_refresh_options(eviction: Eviction) {
     let good = refresh().stale_while_revalidate(seconds(5)).refresh_ahead(seconds(1));
     let cache = cache(eviction);
-    let zero = plain().ttl(Duration::ZERO);
-    assert_refused(&cache, zero, good, ErrorKind::InvalidTtl, &["no_ttl"]);
-    assert_refused(&cache, with_ttl().jitter(51), good, ErrorKind::InvalidTtl, &["jitter"]);
-    let idle = with_ttl().time_to_idle(Duration::ZERO);
-    assert_refused(&cache, idle, good, ErrorKind::InvalidTtl, &["time to idle"]);
-    assert_refused(
-        &cache,
-        with_ttl().cache_errors(Duration::ZERO),
-        good,
-        ErrorKind::InvalidTtl,
-        &["cache_errors"],
-    );
+    for (options, name) in [
+        (plain().ttl(WRAPPED), "time to live"),
+        (with_ttl().jitter(51), "jitter"),
+        (with_ttl().time_to_idle(WRAPPED), "time to idle"),
+        (with_ttl().cache_errors(WRAPPED), "an error"),
+    ] {
+        assert_refused(&cache, options, good, ErrorKind::InvalidTtl, &[name]);
+    }
 }

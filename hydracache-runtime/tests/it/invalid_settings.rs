@@ -7,11 +7,10 @@ use std::time::Duration;
 use hydracache_runtime::{ErrorKind, Eviction, HydraCache, InMemoryInvalidationBus};
 
 use crate::custom_store::MapStore;
-use crate::support::{assert_says, cache, plain, seconds};
+use crate::support::{WRAPPED, assert_says, cache, plain, seconds};
 
 over_all_stores! {
     soak:
-    a_ttl_of_zero_is_an_error_and_stores_nothing,
     a_ttl_longer_than_the_clock_can_count_is_an_error,
     the_longest_valid_ttl_does_not_expire_early,
 }
@@ -20,14 +19,10 @@ over_all_stores! {
 fn each_invalid_setting_is_named_in_the_error() {
     let local = HydraCache::local;
     let cases = [
-        (local().max_capacity(0), "`max_capacity` is 0"),
-        (local().max_bytes(0), "`max_bytes` is 0"),
         (local().max_capacity(10).max_bytes(10_000), "`max_capacity` and `max_bytes`"),
         (local().max_entry_bytes(100), "`max_entry_bytes` needs `max_bytes`"),
-        (local().max_bytes(10_000).max_entry_bytes(0), "`max_entry_bytes` is 0"),
         (local().max_bytes(10_000).max_entry_bytes(10_001), "10001"),
-        (local().default_ttl(Duration::ZERO), "`default_ttl`"),
-        (local().default_ttl(Duration::MAX), "`default_ttl`"),
+        (local().default_ttl(WRAPPED), "`default_ttl`"),
         (local().store(MapStore::default()).max_capacity(10), "`store`"),
         (local().event_buffer_capacity(0), "`event_buffer_capacity` is 0"),
         (local().invalidation_node_id(""), "`invalidation_node_id` is empty"),
@@ -43,14 +38,14 @@ fn each_invalid_setting_is_named_in_the_error() {
 
 #[test]
 fn all_invalid_settings_are_listed_in_one_error() {
-    let builder = HydraCache::local().name("").max_capacity(0).max_entry_bytes(5).default_ttl(Duration::ZERO);
-    let pieces = ["name is empty", "`max_capacity` is 0", "`max_entry_bytes` needs", "`default_ttl`"];
+    let builder = HydraCache::local().name("").jitter(51).max_entry_bytes(5).default_ttl(WRAPPED);
+    let pieces = ["name is empty", "`jitter`", "`max_entry_bytes` needs", "`default_ttl`"];
     assert_says(builder.try_build(), ErrorKind::Configuration, &pieces);
 }
 
 #[test]
 fn build_panics_with_the_message_of_try_build() {
-    let broken = || HydraCache::local().name("sessions").max_capacity(0).max_entry_bytes(5);
+    let broken = || HydraCache::local().name("sessions").jitter(51).max_entry_bytes(5);
     let expected = broken().try_build().unwrap_err().to_string();
     let panic = catch_unwind(|| broken().build()).unwrap_err();
     assert_eq!(panic.downcast_ref::<String>(), Some(&expected));
@@ -60,11 +55,11 @@ fn build_panics_with_the_message_of_try_build() {
 fn invalid_event_and_bus_settings_are_listed_too() {
     let bus = || Arc::new(InMemoryInvalidationBus::default());
     let broken = HydraCache::local()
-        .max_capacity(0)
+        .jitter(51)
         .event_buffer_capacity(0)
         .shared_invalidation_bus(bus())
         .invalidation_node_id("");
-    let pieces = ["`max_capacity` is 0", "`event_buffer_capacity` is 0", "`invalidation_node_id` is empty"];
+    let pieces = ["`jitter`", "`event_buffer_capacity` is 0", "`invalidation_node_id` is empty"];
     assert_says(broken.try_build(), ErrorKind::Configuration, &pieces);
     // A node id of the maximum length and a buffer for one event are valid.
     let least = HydraCache::local()
@@ -85,13 +80,9 @@ fn a_cache_can_be_built_outside_an_async_runtime() {
     assert_eq!(cache.name(), "default");
 }
 
-async fn a_ttl_of_zero_is_an_error_and_stores_nothing(eviction: Eviction) {
-    assert_ttl_refused(eviction, Duration::ZERO, &["0ns", "no_ttl"]).await;
-}
-
 async fn a_ttl_longer_than_the_clock_can_count_is_an_error(eviction: Eviction) {
-    assert_ttl_refused(eviction, Duration::MAX, &["18446744073709551615", "no_ttl"]).await;
-    assert_ttl_refused(eviction, Duration::from_nanos(u64::MAX), &["18446744073", "no_ttl"]).await;
+    assert_ttl_refused(eviction, WRAPPED, &["18446744073709551615", "cast to `u64`"]).await;
+    assert_ttl_refused(eviction, Duration::from_nanos(u64::MAX), &["18446744073", "`Duration::MAX`"]).await;
 }
 
 async fn assert_ttl_refused(eviction: Eviction, ttl: Duration, pieces: &[&str]) {

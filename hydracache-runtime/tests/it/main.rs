@@ -102,5 +102,6 @@ mod typed;
 mod wait_timeouts;
 mod write_intents;
 mod writing;
+mod zero_and_max;
 
 use test_tools::speed;

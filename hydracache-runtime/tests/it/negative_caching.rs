@@ -10,7 +10,7 @@ use hydracache_runtime::{CacheOptions, CacheResult, Eviction, HydraCache, Refres
 use tokio::sync::oneshot;
 
 use crate::refresh_scene::{NANO, just_before};
-use crate::support::{assert_says, cache, plain, ready, seconds, tagged, timed};
+use crate::support::{WRAPPED, assert_says, cache, plain, ready, seconds, tagged, timed};
 
 over_all_stores! {
     soak:
@@ -157,10 +157,8 @@ async fn a_typed_cache_of_options_caches_none(eviction: Eviction) {
 async fn an_invalid_ttl_for_none_is_an_error(eviction: Eviction) {
     let cache = cache(eviction);
     cache.put("kept", 1_u8, plain()).await.unwrap();
-    for ttl in [std::time::Duration::ZERO, std::time::Duration::MAX] {
-        let load = || async { panic!("the loader must not run") as Result<Option<u32>, io::Error> };
-        let result = cache.get_or_load_optional("k", plain().none_ttl(ttl), load).await;
-        assert_says(result, hydracache_runtime::ErrorKind::InvalidTtl, &["none_ttl"]);
-    }
+    let load = || async { panic!("the loader must not run") as Result<Option<u32>, io::Error> };
+    let result = cache.get_or_load_optional("k", plain().none_ttl(WRAPPED), load).await;
+    assert_says(result, hydracache_runtime::ErrorKind::InvalidTtl, &["`None`", "292 years"]);
     assert!(!cache.contains_key("k").await && cache.contains_key("kept").await);
 }

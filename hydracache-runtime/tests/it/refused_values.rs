@@ -14,7 +14,7 @@ use hydracache_runtime::{CacheOptions, ErrorKind, Eviction, HydraCache, Runtime}
 use tokio::sync::oneshot;
 
 use crate::functions::{USERS, write_key};
-use crate::support::{cache, plain, ready as at_once, seconds, timed};
+use crate::support::{WRAPPED, cache, plain, ready as at_once, seconds, timed};
 
 over_all_stores! {
     a_refused_reload_removes_the_old_value,
@@ -144,7 +144,7 @@ async fn a_refused_put_removes_the_old_value(eviction: Eviction) {
     let cache = in_bytes(eviction);
     let refused: [(_, CacheOptions, _); 3] = [
         ("x".repeat(5_000), plain(), ErrorKind::TooLarge),
-        ("new".to_owned(), plain().ttl(seconds(0)), ErrorKind::InvalidTtl),
+        ("new".to_owned(), plain().ttl(WRAPPED), ErrorKind::InvalidTtl),
         ("new".to_owned(), plain().tag("t".repeat(5_000)), ErrorKind::TagTooLong),
     ];
     for (value, options, kind) in refused {

@@ -2,7 +2,7 @@
 
 use hydracache_runtime::{CacheStats, Eviction, HydraCache};
 
-use crate::support::{cache, plain, seconds, tagged, timed};
+use crate::support::{WRAPPED, cache, plain, seconds, tagged, timed};
 
 over_all_stores! {
     all_counters_of_a_new_cache_are_zero,
@@ -99,7 +99,7 @@ async fn only_successful_puts_are_counted(eviction: Eviction) {
     cache.typed::<u8>("v").put("k", 3, plain()).await.unwrap();
     let bytes = cache.get_encoded("k").await.unwrap().unwrap();
     cache.put_encoded("l", bytes, plain()).await.unwrap();
-    cache.put("k", 4_u8, plain().ttl(seconds(0))).await.unwrap_err();
+    cache.put("k", 4_u8, plain().ttl(WRAPPED)).await.unwrap_err();
     cache.put("x".repeat(2 << 20), 5_u8, plain()).await.unwrap_err();
     cache.put_encoded("k", "damaged", plain()).await.unwrap_err();
     assert_counted(&cache, |stats| {
@@ -121,7 +121,7 @@ async fn fills_are_counted_as_stored_or_rejected(eviction: Eviction) {
     let bytes = bytes.get_encoded("k").await.unwrap().unwrap();
     assert!(!cache.fill_encoded(&token, bytes.clone(), tagged("t")).unwrap());
     assert!(cache.fill_encoded(&cache.fill_token("k").unwrap(), bytes, tagged("t")).unwrap());
-    cache.fill(&token, 1_u8, plain().ttl(seconds(0))).unwrap_err();
+    cache.fill(&token, 1_u8, plain().ttl(WRAPPED)).unwrap_err();
     assert_counted(&cache, |stats| {
         stats.puts = 2;
         stats.refused_fills = 2;

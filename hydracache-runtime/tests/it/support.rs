@@ -61,6 +61,9 @@ pub(crate) fn seconds(seconds: u64) -> Duration {
     Duration::from_secs(seconds)
 }
 
+/// What `(end - now) as u64` gives for an `end` that has just passed. As a lifetime it is refused.
+pub(crate) const WRAPPED: Duration = Duration::from_secs(u64::MAX);
+
 /// Checks the kind of an error, and that its message contains each of `pieces`.
 #[track_caller]
 pub(crate) fn assert_says<T: std::fmt::Debug>(result: Result<T, Error>, kind: ErrorKind, pieces: &[&str]) {

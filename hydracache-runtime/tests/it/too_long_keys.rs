@@ -7,7 +7,7 @@ use hydracache_runtime::{
     CacheOptions, CacheResult, ErrorKind, Eviction, HydraCache, MAX_KEY_BYTES, MAX_TAG_BYTES, MAX_TAGS,
 };
 
-use crate::support::{assert_says, cache, plain};
+use crate::support::{WRAPPED, assert_says, cache, plain};
 
 over_all_stores! {
     soak:
@@ -198,7 +198,7 @@ async fn an_error_about_options_names_the_key(eviction: Eviction) {
     let wrong = [
         (plain().tag("t".repeat(4097)), ErrorKind::TagTooLong),
         (many_tags(1001), ErrorKind::TooManyTags),
-        (plain().ttl(std::time::Duration::ZERO), ErrorKind::InvalidTtl),
+        (plain().ttl(WRAPPED), ErrorKind::InvalidTtl),
     ];
     for (options, kind) in wrong {
         assert_says(cache.put("user:42", 1_u8, options.clone()).await, kind, &["user:42"]);

@@ -6,7 +6,7 @@ use futures_util::poll;
 use hydracache_runtime::{ErrorKind, Eviction, HydraCache};
 
 use crate::refresh_scene::ManualSource;
-use crate::support::{assert_says, cache, plain, ready, seconds, tagged, timed};
+use crate::support::{WRAPPED, assert_says, cache, plain, ready, seconds, tagged, timed};
 
 over_all_stores! {
     soak:
@@ -232,8 +232,8 @@ async fn the_options_of_the_put_apply_to_the_stored_value(eviction: Eviction) {
 async fn a_rejected_value_removes_the_key(eviction: Eviction) {
     let cache = cache(eviction);
     cache.put("k", 1_u32, plain()).await.unwrap();
-    let rejected = cache.write_intent("k").unwrap().put(2_u32, plain().ttl(seconds(0))).await;
-    assert_says(rejected, ErrorKind::InvalidTtl, &["no_ttl"]);
+    let rejected = cache.write_intent("k").unwrap().put(2_u32, plain().ttl(WRAPPED)).await;
+    assert_says(rejected, ErrorKind::InvalidTtl, &["292 years"]);
     assert_eq!(cache.get::<u32>("k").await.unwrap(), None, "the row was written, so the old value is wrong");
     let small = HydraCache::local().eviction(eviction).max_bytes(64_000).max_entry_bytes(1_000).build();
     small.put("k", vec![1_u8], plain()).await.unwrap();

@@ -201,23 +201,25 @@ async fn a_fill_is_provisional_and_a_senseless_lag_is_refused() {
     assert!(cache.fill(&token, 1_u8, CacheOptions::new().lag(SECOND)).unwrap());
     clock.advance(SECOND);
     assert_eq!(cache.peek::<u8>("row").unwrap(), None);
-    for (lag, fix) in [(Duration::ZERO, "leave it out"), (Duration::from_hours(25), "use a `ttl`")] {
-        let error = cache
-            .get_or_insert_with("row", CacheOptions::new().lag(lag), || async { 1_u8 })
-            .await
-            .unwrap_err();
-        assert!(error.to_string().contains(fix), "{error}");
-    }
+    let load = |lag| cache.get_or_insert_with("row", CacheOptions::new().lag(lag), || async { 1_u8 });
+    let error = load(Duration::from_hours(25)).await.unwrap_err();
+    assert!(error.to_string().contains("use a `ttl`"), "{error}");
+    cache.invalidate_key("row").await.unwrap();
+    load(Duration::ZERO).await.unwrap();
+    clock.advance(SECOND);
+    assert_eq!(cache.peek::<u8>("row").unwrap(), Some(1), "zero means that the source does not lag");
 }
 
 #[cfg(feature = "toml")]
 #[test]
 fn a_senseless_setting_is_refused() {
-    for (lag, fix) in [("0s", "leave it out"), ("2d", "use a `ttl`")] {
+    let with_lag = |lag: &str| {
         let config =
             hydracache::HydraCacheConfig::from_toml(&format!("functions.\"lag.side\".lag = {lag:?}"));
-        assert!(Runtime::builder().config(config).build().unwrap_err().to_string().contains(fix));
-    }
+        Runtime::builder().named("side", HydraCache::local()).config(config).build()
+    };
+    assert!(with_lag("2d").unwrap_err().to_string().contains("use a `ttl`"));
+    with_lag("0s").unwrap();
 }
 
 #[cached(skip(db), tags = |_| ["lag:1"], lag = "1s")]

@@ -6,7 +6,7 @@ use std::sync::atomic::Ordering::SeqCst;
 use std::time::Duration;
 
 use hydracache::testing::ManualClock;
-use hydracache::{CacheOptions, HydraCache, Runtime, cache_put, cached, cached_impl};
+use hydracache::{HydraCache, Runtime, cache_put, cached, cached_impl};
 use serde_json::json;
 
 use crate::support::runtime_over;
@@ -138,7 +138,7 @@ fn a_stale_value_does_not_extend_a_zero() {
 
 #[test]
 fn callers_of_other_bypassed_calls_stay_cached() {
-    #[cached(ttl = Duration::MAX)]
+    #[cached(ttl = Duration::from_secs(u64::MAX))]
     fn endless() {}
     #[cached(when = false)]
     fn declined() {}
@@ -171,12 +171,39 @@ fn the_setting_may_be_zero_even_with_a_refresh_window() {
 }
 
 #[test]
-fn a_cache_takes_a_zero_only_if_it_is_switched_off() {
-    let builder = || HydraCache::local().default_ttl(Duration::ZERO);
-    assert!(builder().try_build().unwrap_err().to_string().contains("`enabled(false)`"));
-    let cache = builder().enabled(false).build();
-    cache.put("key", 1, CacheOptions::new()).local().unwrap();
-    assert_eq!(cache.peek::<i32>("key").unwrap(), None);
-    let zero = CacheOptions::new().ttl(Duration::ZERO);
-    assert!(HydraCache::local().build().put("key", 1, zero).local().is_err());
+fn a_zero_idle_or_size_stores_no_outcome_and_is_not_a_problem() {
+    const NO_ROOM: u64 = 0;
+    #[cached(idle = Duration::ZERO, none = "1h", errors = "1h")]
+    fn idling(id: u8) -> Result<Option<u8>, u8> {
+        [Ok(Some(id)), Ok(None), Err(id)][usize::from(id)]
+    }
+    #[cached(bulk = ids, idle = Duration::ZERO, none = "cache")]
+    fn missing(ids: &[u8]) -> HashMap<u8, u8> {
+        ids.iter().filter(|id| **id == 0).map(|id| (*id, 1)).collect()
+    }
+    #[cached(max_capacity = NO_ROOM)]
+    fn in_entries() {}
+    #[cached(max_bytes = NO_ROOM)]
+    fn in_bytes() {}
+    with_rates(|_| {
+        for id in [0, 1, 2, 0, 1, 2] {
+            let _ = (idling(id), missing(&[id]), in_entries(), in_bytes());
+        }
+        let all = [idling::stats(), missing::stats(), in_entries::stats(), in_bytes::stats()];
+        assert_eq!(all.map(|stats| stats.loads), [6; 4]);
+    });
+}
+
+#[test]
+fn a_zero_default_of_the_cache_leaves_only_functions_with_a_ttl_cached() {
+    let runtime = runtime_over(HydraCache::local().default_ttl(Duration::ZERO).build());
+    runtime.sync_scope(|| {
+        let rates = Rates::default();
+        for _ in 0..3 {
+            rates.over_own_ttl();
+        }
+        let all = [Rates::over_own_ttl_cache().stats(), Rates::with_own_ttl_cache().stats()];
+        assert_eq!(all.map(|stats| stats.loads), [3, 1]);
+    });
+    assert_eq!(runtime.problems(), [""; 0]);
 }

@@ -173,6 +173,9 @@ fn a_setting_replaces_the_size_but_never_drops_a_limit_in_bytes() {
     for (name, value, kept) in [
         ("sized.max_capacity", "unlimited", 100 + 10),
         ("sized.max_bytes", "1MB", 100 + 10),
+        ("sized.max_capacity", "0", 10),
+        ("sized.max_bytes", "0", 10),
+        ("heavy.max_bytes", "0", 64),
         ("heavy.max_bytes", "2MiB", 64 + 20),
         ("heavy.max_capacity", "50", 64 + 10),
     ] {
@@ -187,8 +190,6 @@ fn a_setting_replaces_the_size_but_never_drops_a_limit_in_bytes() {
 fn an_invalid_setting_is_refused_with_its_cure() {
     for (name, value, cure) in [
         ("sized.max_capacity", "many", "or `unlimited`"),
-        ("sized.max_capacity", "0", "`enabled`"),
-        ("sized.max_bytes", "0", "`enabled`"),
         ("sized.max_bytes", "1 bit", "`256MB`"),
         ("unmeasured.max_bytes", "1MB", "add a `weight`"),
     ] {

@@ -65,6 +65,7 @@ pub mod cache_put {
 }
 
 pub mod cached {
+    pub mod computed_times;
     pub mod conditions;
     pub mod errors_are_shared;
     pub mod keys_with_context;

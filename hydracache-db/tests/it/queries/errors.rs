@@ -26,8 +26,8 @@ async fn errors_convert_to_cache_errors_and_back() {
     let inner: &DbError = of_cache.downcast_ref().unwrap();
     assert_eq!((inner.kind(), inner.key()), (error.kind(), error.key()));
     assert_eq!(DbError::from(of_cache).to_string(), error.to_string());
-    let zero = db.entity::<u64>("user", 43).ttl(Duration::ZERO).load(|| async { Ok::<_, IoError>(1) });
-    let error = zero.await.unwrap_err();
+    let wrapped = db.entity::<u64>("user", 43).ttl(Duration::from_secs(u64::MAX));
+    let error = wrapped.load(|| async { Ok::<_, IoError>(1) }).await.unwrap_err();
     assert_eq!(error.kind(), DbErrorKind::Cache);
     assert_eq!(error.cache_error().map(CacheError::kind), Some(ErrorKind::InvalidTtl));
     // A `DbError` of a loader is not wrapped again.

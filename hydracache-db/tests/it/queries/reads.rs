@@ -48,7 +48,10 @@ async fn a_stale_row_is_returned_while_loads_fail() {
     load(read()).await;
     clock.advance(Duration::from_secs(20));
     let gone = || async { Err::<u64, _>(IoError::other("gone")) };
+    let (log, _collecting) = test_tools::log::Log::of_this_thread();
     assert_eq!(read().load(gone).await.unwrap(), 42);
+    assert_eq!(log.count(&["WARN", "callers get stale values"]), 1);
+    assert!(!log.text().contains("42") && !log.text().contains("gone"), "{}", log.text());
     db.invalidate_entity_named("user", 42).await.unwrap();
     let error = read().load(gone).await.unwrap_err();
     assert_eq!(error.kind(), DbErrorKind::Load, "an invalidated row is never returned");

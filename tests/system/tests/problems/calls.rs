@@ -108,7 +108,7 @@ fn copy_error(error: &io::Error) -> io::Error {
 }
 
 cured_by_options! {
-    endless_ttl in local(), (ttl = Duration::MAX) => (ttl = SECOND)
+    endless_ttl in local(), (ttl = Duration::from_secs(u64::MAX)) => (ttl = SECOND)
         fn call() -> u8 { 1 }
         async |_| call().await;
     zero_from_closure in local(), (ttl = |left| SECOND * *left) => (ttl = |left| SECOND * *left, unless = |left| *left == 0)

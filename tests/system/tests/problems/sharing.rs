@@ -38,6 +38,15 @@ pub(crate) async fn long_list(cured: bool) -> Runtime {
     run(on_tier(InMemoryTier::new()), lines(if cured { 100 } else { 20_001 })).await
 }
 
+pub(crate) async fn long_ttl(cured: bool) -> Runtime {
+    #[cached(ttl = "30d")]
+    async fn coordinates(id: u8) -> u8 {
+        id
+    }
+    let cache = on_tier(InMemoryTier::new());
+    run(if cured { cache.tier_max_ttl(30 * 24 * 3600 * SECOND) } else { cache }, coordinates(7)).await
+}
+
 /// The tier takes 300 ms for a value. The fix is a variable.
 pub(crate) async fn slow_value(_cured: bool) -> Runtime {
     #[cached]

@@ -126,6 +126,7 @@ rows! {
     KeptFromTierByTags, kept_from_tier, Loads, "an insert invalidates", sharing::error_during_writes;
     KeptFromTierByTimeout, kept_from_tier, Loads, "Raise `tier_timeout`", sharing::slow_value,
         "HYDRACACHE_CACHES__DEFAULT__TIER_TIMEOUT=1ms", "HYDRACACHE_CACHES__DEFAULT__TIER_TIMEOUT=1m";
+    TtlCutByTier, ttl_cut_by_tier, Loads, "Raise `tier_max_ttl`", sharing::long_ttl;
     AbsenceInTier, absence_in_tier, Loads, "Declare the row tag", sharing::absence;
     Namesake, namesake, Loads, "its own `name`", sharing::namesakes;
     NotDecoded, not_decoded, Loads, "Raise the `version`", sharing::changed_type;

@@ -10,6 +10,7 @@
 #![allow(clippy::unwrap_used, reason = "a test may unwrap")]
 
 mod bulk_histories;
+mod computed_times;
 mod cycles;
 mod distant_redis;
 mod entity_histories;

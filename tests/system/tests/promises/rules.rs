@@ -215,6 +215,44 @@ pub(crate) fn lifetime_counts_from_the_load(cell: Cell) {
     assert_eq!(world.near(both()), [new; 2], "after the ttl of the first load");
 }
 
+/// The row changes without an invalidation, so only a call that finds nothing stored gets the new version.
+pub(crate) fn zero_lifetime_stores_nothing(cell: Cell) {
+    let zero = || HydraCache::local().time_to_idle(Duration::ZERO);
+    let mut world = World::with(cell, zero(), zero());
+    for by_value in taggings(cell) {
+        for (outcome, version) in [(cell.outcome, 1), (Outcome::Value, 2), (cell.outcome, 3)] {
+            let new = world.row.set(outcome, version);
+            world.near(expect(cell, by_value, new, "on one node"));
+            world.far(expect(cell, by_value, new, "on the other node"));
+        }
+    }
+    assert_eq!(world.nodes.near.problems(), World::new(cell).nodes.near.problems());
+    let new = world.row.set(Outcome::Value, 4);
+    world.nodes.restart_near(HydraCache::local());
+    world.near(expect(cell, false, new, "on a node without the zero"));
+}
+
+pub(crate) fn zero_size_leaves_only_the_tier(cell: Cell) {
+    let zero = || HydraCache::local().max_capacity(0);
+    let world = World::with(cell, zero(), zero());
+    for _ in 0..3 {
+        assert_eq!(world.near(inner(cell.entrance, false)), world.old);
+    }
+    let queries = world.row.queries.load(SeqCst);
+    let has_other_room = matches!(cell.place, Place::Sized | Place::Tier | Place::Disk | Place::Redis);
+    if !has_other_room {
+        // An error of the owner, or of a merged query, is loaded a second time.
+        assert!(queries >= 3, "each call loads, but there were {queries} queries");
+    } else if cell.outcome == Outcome::Value {
+        assert_eq!(queries, 1, "the tier, or the size of the function, still caches");
+    }
+    world.near(expect(cell, false, world.old, "at first"));
+    let new = world.row.set(Outcome::Value, 2);
+    world.near(invalidate_tags());
+    world.near(expect(cell, false, new, "on the node that wrote"));
+    world.far(expect(cell, false, new, "on the other node"));
+}
+
 pub(crate) fn refresh_reaches_outer(cell: Cell) {
     let (world, refresh) = (filled(cell, false), cell.entrance().refresh.expect(MISSING));
     let new = world.row.set(Outcome::Value, 2);

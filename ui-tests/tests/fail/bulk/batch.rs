@@ -80,4 +80,13 @@ mod without_batch {
     }
 }
 
+mod computed_times {
+    const TIME: std::time::Duration = std::time::Duration::from_secs(1);
+
+    #[hydracache::cached(bulk = ids, batch, batch_window = TIME, load_timeout = TIME, wait_timeout = TIME)]
+    async fn f(ids: &[u64]) -> Result<std::collections::HashMap<u64, u8>, hydracache::LoadError> {
+        Ok(ids.iter().map(|id| (*id, 1)).collect())
+    }
+}
+
 fn main() {}

@@ -16,4 +16,11 @@ mod without_a_unit {
     }
 }
 
+mod an_expression {
+    #[hydracache::cached(lag = config.lag)]
+    fn f(id: u64) -> u64 {
+        id
+    }
+}
+
 fn main() {}

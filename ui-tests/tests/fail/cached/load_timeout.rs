@@ -1,14 +1,3 @@
-mod load_timeout_is_an_expression {
-    use hydracache::cached;
-
-    const LIMIT: &str = "5s";
-
-    #[cached(load_timeout = LIMIT)]
-    async fn f(id: u64) -> Result<u64, String> {
-        Ok(id)
-    }
-}
-
 mod load_timeout_is_zero {
     use hydracache::cached;
 

@@ -33,4 +33,13 @@ mod load_timeout_with_an_error_that_cannot_carry_it {
     }
 }
 
+mod load_timeout_is_a_constant_text {
+    const LIMIT: &str = "5s";
+
+    #[hydracache::cached(load_timeout = LIMIT)]
+    async fn f(id: u64) -> Result<u64, hydracache::LoadError> {
+        Ok(id)
+    }
+}
+
 fn main() {}

@@ -52,4 +52,11 @@ mod none_on_a_number {
     }
 }
 
+mod none_is_a_word_without_quotes {
+    #[hydracache::cached(none = skip)]
+    fn f(id: u64) -> Option<u64> {
+        Some(id)
+    }
+}
+
 fn main() {}

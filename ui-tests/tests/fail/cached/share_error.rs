@@ -1,10 +1,13 @@
-mod share_error_is_a_closure {
-    use hydracache::cached;
+mod share_error_uses_an_argument {
+    #[hydracache::cached(share_error = |error| error + id)]
+    fn f(id: u64) -> Result<u64, u64> {
+        Ok(id)
+    }
+}
 
-    struct Failure(u64);
-
-    #[cached(share_error = |error| Failure(error.0))]
-    fn f(id: u64) -> Result<u64, Failure> {
+mod share_error_is_a_closure_without_an_argument {
+    #[hydracache::cached(share_error = || 1)]
+    fn f(id: u64) -> Result<u64, u64> {
         Ok(id)
     }
 }

@@ -59,4 +59,13 @@ mod share_error_takes_the_error {
     }
 }
 
+mod share_error_closure_returns_another_type {
+    struct Failure(u64);
+
+    #[hydracache::cached(share_error = |error| error.0)]
+    fn f(id: u64) -> Result<u64, Failure> {
+        Ok(id)
+    }
+}
+
 fn main() {}

@@ -83,12 +83,10 @@ mod windows_without_ttl {
     }
 }
 
-mod stale_on_error_is_an_expression {
+mod stale_on_error_is_a_closure {
     use hydracache::cached;
 
-    const HOUR: std::time::Duration = std::time::Duration::from_hours(1);
-
-    #[cached(ttl = "1m", stale_on_error = HOUR)]
+    #[cached(ttl = "1m", stale_on_error = |value| value.grace)]
     fn f(id: u64) -> Result<u64, String> {
         Ok(id)
     }

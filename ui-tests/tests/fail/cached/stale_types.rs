@@ -21,4 +21,13 @@ mod stale_while_revalidate_with_an_argument_that_is_not_clone {
     }
 }
 
+mod stale_on_error_is_optional {
+    const GRACE: Option<std::time::Duration> = None;
+
+    #[hydracache::cached(ttl = "1m", stale_on_error = GRACE)]
+    fn f(id: u64) -> Result<u64, String> {
+        Ok(id)
+    }
+}
+
 fn main() {}

@@ -106,7 +106,7 @@ cured_by_options! {
             ids.iter().map(|id| (*id, 1)).collect()
         }
         async |round, clock| around(round, join_all((0..12).map(|id| call::one(clock, 12 * round + id)))).await;
-    bypassed in local(), "the options": (ttl = Duration::MAX) => (ttl = SECOND)
+    bypassed in local(), "the options": (ttl = Duration::from_secs(u64::MAX)) => (ttl = SECOND)
         fn call() -> u8 { 1 }
         async |_, _| call().await;
     no_weight in local(), "`weight = ": (cache = IN_BYTES) => (cache = IN_BYTES, weight = |_| 1)

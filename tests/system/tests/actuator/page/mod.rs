@@ -3,6 +3,7 @@
 mod changing_caches;
 #[cfg(feature = "cluster")]
 mod cluster;
+mod computed_times;
 mod memoized;
 mod nginx;
 mod replicas;
