@@ -15,7 +15,7 @@ impl Claim {
 
     /// Call it after a failed load. Warns if callers get a stale value instead, once for each outage.
     #[cold]
-    pub(in crate::load) fn log_hidden_failure(&self, is_timeout: bool) {
+    pub(crate) fn log_hidden_failure(&self, cause: &str) {
         let Self { engine, key, policy, .. } = self;
         if policy.keep() == 0 {
             return;
@@ -32,7 +32,7 @@ impl Claim {
             tracing::warn!(
                 function = unescaped(self.tags.namespace_name()),
                 cache = engine.config().name,
-                cause = if is_timeout { "load_timeout" } else { "error" },
+                cause,
                 "loads fail, and callers get stale values. This one can be served for another {}s",
                 entry.end(policy.keep()).since(now).as_secs()
             );
@@ -41,7 +41,7 @@ impl Claim {
 
     /// Call it when the source has answered, before the answer replaces the stored value.
     #[inline]
-    pub(in crate::load) fn log_recovery(&self) {
+    pub(crate) fn log_recovery(&self) {
         if self.outage().is_open() {
             self.log_end_of_outage();
         }
