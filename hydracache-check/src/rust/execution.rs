@@ -3,7 +3,7 @@
 use super::closures::is_code;
 use super::connections::foreign_names;
 use super::scope::{Scope, Types, has_type};
-use super::tasks::{has_call, is_closure_type, is_future_type};
+use super::tasks::{has_call, is_closure_type, is_future_type, is_query_type};
 use super::transactions;
 use crate::model::completion::{Completion, Execution, Transaction};
 use crate::source::ItemPath;
@@ -63,9 +63,4 @@ fn is_local_error(_: &Scope, types: &Types) -> bool {
 
 fn is_lazy_type(name: &str) -> bool {
     is_future_type(name) || name.ends_with("Stream") || name == "Iterator"
-}
-
-pub(super) fn is_query_type(name: &str) -> bool {
-    matches!(name, "str" | "Query" | "QueryAs" | "QueryScalar" | "QueryBuilder" | "RawSql" | "SqlQuery")
-        || name.ends_with("Statement")
 }

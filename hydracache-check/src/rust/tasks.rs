@@ -5,7 +5,6 @@
 use syn::{Expr, Pat, Stmt};
 
 use super::callees::Usage;
-use super::execution::is_query_type;
 use super::scope::{Scope, has_type};
 use super::strings::root_of;
 use crate::source::{
@@ -207,6 +206,11 @@ pub(super) fn is_closure_type(name: &str) -> bool {
 
 pub(super) fn is_future_type(name: &str) -> bool {
     name.ends_with("Future")
+}
+
+pub(super) fn is_query_type(name: &str) -> bool {
+    matches!(name, "str" | "Query" | "QueryAs" | "QueryScalar" | "QueryBuilder" | "RawSql" | "SqlQuery")
+        || name.ends_with("Statement")
 }
 
 /// What another crate's function does with a closure or a future.

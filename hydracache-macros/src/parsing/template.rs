@@ -27,8 +27,8 @@ pub(crate) fn parse_tag(literal: &LitStr) -> syn::Result<Vec<Piece>> {
     pieces(literal, Casts::Allowed)
 }
 
-/// Whether `expr` is a template with a placeholder on `self`, or a tuple that has such a template. The word in
-/// plain text, as in `"self-service:{id}"`, does not count.
+/// Whether `expr` is a template with a placeholder on `self`, or a tuple that has such a template. The word
+/// in plain text, as in `"self-service:{id}"`, does not count.
 pub(crate) fn has_self_placeholder(expr: &Expr) -> bool {
     let is_on_self =
         |piece: &Piece| matches!(piece, Piece::Value(value) if mentions(&value.to_token_stream(), "self"));

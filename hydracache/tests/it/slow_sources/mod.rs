@@ -1,5 +1,5 @@
-//! Sources that are slow or hang, and callers that give up, in simulated time. `benches/storms` has a table of
-//! such cases beside moka.
+//! Sources that are slow or hang, and callers that give up, in simulated time. `benches/storms` has a table
+//! of such cases beside moka.
 
 mod cancelled;
 mod failures;
