@@ -3,8 +3,9 @@
 
 use std::time::Duration;
 
+use hydracache::audit::Audit;
 use hydracache::testing::ManualClock;
-use hydracache::{Audit, HydraCache, Runtime, cache_put, cached, invalidates};
+use hydracache::{HydraCache, Runtime, cache_put, cached, invalidates};
 use sqlx::SqlitePool;
 
 use crate::model::Airport;

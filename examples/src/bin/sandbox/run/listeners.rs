@@ -3,7 +3,8 @@
 use std::sync::{Arc, Mutex};
 
 use anyhow::Result;
-use hydracache::{CacheEventKind, CacheEvents, HydraCache};
+use hydracache::HydraCache;
+use hydracache::event::{CacheEventKind, CacheEvents};
 
 use crate::document::{Channel, Step};
 use crate::kit::lock;

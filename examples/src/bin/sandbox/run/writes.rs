@@ -1,7 +1,8 @@
 //! The actions that change a cache or the source.
 
 use anyhow::{Context as _, Result, ensure};
-use hydracache::{CacheInvalidation, CacheOptions, CacheResult, ErrorKind, HydraCache};
+use hydracache::bus::CacheInvalidation;
+use hydracache::{CacheOptions, CacheResult, ErrorKind, HydraCache};
 
 use super::player::{Player, event};
 use super::report::Answer;

@@ -7,7 +7,8 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result};
-use hydracache::{ClusterControlPlane as _, ErrorKind, HydraCache, LocalBuilder};
+use hydracache::cluster::ClusterControlPlane as _;
+use hydracache::{ErrorKind, HydraCache, LocalBuilder};
 use hydracache_cluster::HydraCluster;
 use tokio::runtime::{Builder, Runtime};
 

@@ -4,7 +4,9 @@ use std::path::Path;
 use std::time::Duration;
 
 use anyhow::Result;
-use hydracache::{AtCommit as _, CacheInvalidation, HydraCache};
+use hydracache::HydraCache;
+use hydracache::bus::CacheInvalidation;
+use hydracache::writes::AtCommit as _;
 use hydracache_db::sqlx::{DbCache, DbTransaction};
 use sqlx::postgres::PgPoolOptions;
 use sqlx::sqlite::{SqliteConnectOptions, SqlitePoolOptions};

@@ -15,8 +15,9 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, bail, ensure};
+use hydracache::bus::InMemoryInvalidationBus;
 use hydracache::tier::RedisTier;
-use hydracache::{CacheStats, HydraCache, InMemoryInvalidationBus, LocalBuilder};
+use hydracache::{CacheStats, HydraCache, LocalBuilder};
 use tempfile::TempDir;
 use tokio::runtime::Handle;
 

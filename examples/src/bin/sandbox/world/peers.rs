@@ -6,10 +6,11 @@ use std::net::SocketAddr;
 use std::sync::{Arc, Mutex};
 
 use anyhow::{Context as _, Result, bail};
-use hydracache::{
-    CacheError, CacheOptions, ClusterCandidate, ClusterControlPlane as _, ClusterDiscovery as _,
-    ClusterGeneration, ClusterNode, ClusterOwner, HydraCache, InMemoryCluster, LocalBuilder,
+use hydracache::cluster::{
+    ClusterCandidate, ClusterControlPlane as _, ClusterDiscovery as _, ClusterGeneration, ClusterNode,
+    ClusterOwner, InMemoryCluster,
 };
+use hydracache::{CacheOptions, HydraCache, LocalBuilder};
 use hydracache_cluster::ClusterAdmissionBridge;
 use hydracache_cluster::chitchat::{ChitchatDiscovery, transport::ChannelTransport};
 use hydracache_cluster::http::{
@@ -200,7 +201,7 @@ fn owner_loads(loader: Arc<Loader>) -> OwnerLoadRegistry {
     OwnerLoadRegistry::new().register(LOADER, move |request| {
         let loading = loader.load(Load::of(request.key()));
         async move {
-            let (row, codec) = (loading.await.map_err(CacheError::Backend)?, codec());
+            let (row, codec) = (loading.await.map_err(hydracache::Error::Backend)?, codec());
             codec.put(request.key(), row, CacheOptions::new()).await?;
             let bytes = codec.get_encoded(request.key()).await?;
             Ok(bytes.map(|bytes| OwnerLoadValue::encoded(bytes, request.cache_options())))

@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use hydracache::{Clock as _, untracked_sync};
+use hydracache::clock::Clock as _;
+use hydracache::nested::untracked_sync;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
