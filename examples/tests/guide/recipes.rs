@@ -1,8 +1,8 @@
 //! The recipes of the reference, in simulated time.
 
 use std::sync::Arc;
-use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering::SeqCst;
+use std::sync::atomic::{AtomicBool, AtomicU64};
 use std::time::Duration;
 
 use futures_util::future::try_join_all;
@@ -47,9 +47,15 @@ struct Tokens {
 }
 
 static EXCHANGES: AtomicU64 = AtomicU64::new(0);
+static PROVIDER_IS_DOWN: AtomicBool = AtomicBool::new(false);
+static FAILED_EXCHANGES: AtomicU64 = AtomicU64::new(0);
 
 /// Accepts only the latest refresh token, and only once.
 async fn exchange(refresh_token: &str) -> Result<Tokens, Error> {
+    if PROVIDER_IS_DOWN.load(SeqCst) {
+        FAILED_EXCHANGES.fetch_add(1, SeqCst);
+        return Err(Arc::new(std::io::ErrorKind::ConnectionRefused.into()));
+    }
     let number = EXCHANGES.fetch_add(1, SeqCst);
     assert_eq!(refresh_token.len() as u64, number, "a token was used twice or lost");
     sleep(70 * SECOND).await;
@@ -58,7 +64,15 @@ async fn exchange(refresh_token: &str) -> Result<Tokens, Error> {
 
 static REFRESH_TOKEN: Mutex<String> = Mutex::const_new(String::new());
 
-#[cached(ttl = "50m", hedge = false, audit = false, memory_only)]
+#[cached(
+    ttl = "50m",
+    stale_while_revalidate = "9m",
+    retry_after = "10s",
+    errors = "10s",
+    hedge = false,
+    audit = false,
+    memory_only
+)]
 async fn access_token() -> Result<String, Error> {
     let task = tokio::spawn(async {
         let mut refresh_token = REFRESH_TOKEN.lock().await;
@@ -69,8 +83,19 @@ async fn access_token() -> Result<String, Error> {
     task.await.expect("the exchange does not panic")
 }
 
+/// The number of calls that get a token within 2 s, out of one a second for two minutes.
+async fn served_in_two_minutes() -> usize {
+    let mut served = 0;
+    for _ in 0..120 {
+        served += usize::from(matches!(timeout(2 * SECOND, access_token()).await, Ok(Ok(_))));
+        sleep(SECOND + SECOND / 20).await;
+    }
+    served
+}
+
+// One test, because the recipe keeps its refresh token in a static.
 #[test]
-fn no_refresh_token_is_sent_twice_or_lost() {
+fn no_refresh_token_is_sent_twice_or_lost_and_a_valid_token_outlasts_an_outage() {
     simulate(async {
         timeout(SECOND, access_token()).await.unwrap_err();
         let overtake = async {
@@ -80,6 +105,19 @@ fn no_refresh_token_is_sent_twice_or_lost() {
         let (tokens, ()) = tokio::join!(try_join_all((0..20).map(|_| access_token())), overtake);
         tokens.unwrap();
         assert_eq!(REFRESH_TOKEN.lock().await.len() as u64, EXCHANGES.load(SeqCst));
+
+        // Those loads have waited for the lock, so get a token whose age is known.
+        access_token::refresh().await.unwrap();
+        PROVIDER_IS_DOWN.store(true, SeqCst);
+        sleep(Duration::from_mins(51)).await;
+        assert_eq!((served_in_two_minutes().await, FAILED_EXCHANGES.swap(0, SeqCst)), (120, 12));
+        // The access token is now over an hour old.
+        sleep(Duration::from_mins(7)).await;
+        assert_eq!((served_in_two_minutes().await, FAILED_EXCHANGES.swap(0, SeqCst)), (0, 12));
+
+        PROVIDER_IS_DOWN.store(false, SeqCst);
+        sleep(10 * SECOND).await;
+        access_token().await.unwrap();
     });
 }
 

@@ -1,33 +1,21 @@
 //! A client whose cache is a field: its reads, its writes and its token.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
+use hydracache::nested::untracked;
 use hydracache::prelude::*;
-use hydracache::untracked;
-use reqwest::{RequestBuilder, Response, StatusCode};
+use reqwest::{ClientBuilder, RequestBuilder, Response, StatusCode};
 use serde::{Deserialize, Serialize};
 
-use crate::limit::Limit;
+use crate::provider::Token;
 
 #[derive(Clone, PartialEq, Serialize, Deserialize)]
 pub struct User {
     pub name: String,
 }
 
-static LOGINS: AtomicU64 = AtomicU64::new(0);
-
-#[derive(Clone, Deserialize)]
-struct Token {
-    #[serde(rename = "access_token")]
-    value: String,
-    expires_in: u64,
-    /// From `LOGINS`. It identifies the token in a tag, which must not contain a secret.
-    #[serde(skip)]
-    number: u64,
-}
-
+#[derive(Clone)]
 pub struct Config {
     pub url: String,
     pub client_id: String,
@@ -36,28 +24,25 @@ pub struct Config {
     pub ttl: Duration,
 }
 
+#[derive(Clone)]
 pub struct Client {
     pub cache: HydraCache,
     pub config: Config,
     pub http: reqwest::Client,
-    pub limit: Limit,
 }
 
 impl Client {
-    pub fn new(config: Config, http: reqwest::Client) -> Self {
+    pub fn new(config: Config, http: ClientBuilder) -> reqwest::Result<Self> {
         let cache = HydraCache::local().name("users-api").max_capacity(config.cache_size).build();
-        Self { cache, config, http, limit: Limit::new(4) }
+        Ok(Self { cache, config, http: http.timeout(Duration::from_secs(5)).build()? })
     }
 }
 
 #[cached_impl(cache = self.cache, receiver = (&self.config.url, &self.config.client_id))]
 impl Client {
     #[cached(
-        ttl = self.config.ttl,
-        none = "1m",
-        errors = "1s",
-        stale_on_error = "1h",
-        stale_if = |error| is_outage(error.status())
+        ttl = self.config.ttl, none = "1m", errors = "1s", soft_timeout = "1s", adopt = "clone",
+        stale_on_error = "1h", retry_after = "10s", stale_if = |error| is_outage(error.status())
     )]
     pub async fn user(&self, id: u64) -> Result<Option<User>, Error> {
         let response = self.authorized(|| self.http.get(self.url(&format!("users/{id}")))).await?;
@@ -77,38 +62,37 @@ impl Client {
 
 pub type Error = Arc<reqwest::Error>;
 
-fn is_outage(status: Option<StatusCode>) -> bool {
-    status.is_none_or(|status| status.is_server_error() || status == StatusCode::TOO_MANY_REQUESTS)
+pub fn is_outage(status: Option<StatusCode>) -> bool {
+    status.is_none_or(|status| matches!(status.as_u16(), 408 | 429 | 500..))
 }
 
 #[cached_impl(cache = self.cache, receiver = (&self.config.url, &self.config.client_id))]
 impl Client {
-    #[cached(
-        ttl = |token| Duration::from_secs(token.expires_in) * 9 / 10,
-        tags = ["token:{result.number}"],
-        errors = "1s",
-        memory_only,
-        audit = false
-    )]
-    async fn login(&self) -> Result<Token, Error> {
-        let request =
-            self.http.post(self.url("token")).basic_auth(&self.config.client_id, Some(&self.config.secret));
-        let token: Token = self.limit.send(request).await?.error_for_status()?.json().await?;
-        Ok(Token { number: LOGINS.fetch_add(1, Ordering::Relaxed), ..token })
+    #[cached(ttl = "50m", errors = "1s", memory_only, audit = false)]
+    async fn token(&self) -> Result<String, Error> {
+        Ok(self.log_in().await?.value)
     }
 
-    #[invalidates(tags = ["token:{token.number}"], cache = self.cache)]
-    async fn reject(&self, token: &Token) {} // The attribute does all the work.
+    #[cached(ttl = "10s", memory_only, audit = false)]
+    async fn discard_token(&self) {
+        Self::token_cache().invalidate(self).fire();
+    }
 
-    pub async fn authorized(&self, request: impl Fn() -> RequestBuilder) -> Result<Response, Error> {
-        let token = untracked(self.login()).await?;
-        let response = self.limit.send(request().bearer_auth(&token.value)).await?;
+    async fn authorized(&self, request: impl Fn() -> RequestBuilder) -> Result<Response, Error> {
+        let response = request().bearer_auth(untracked(self.token()).await?).send().await?;
         if response.status() != StatusCode::UNAUTHORIZED {
             return Ok(response);
         }
-        self.reject(&token).await;
-        let token = untracked(self.login()).await?;
-        self.limit.send(request().bearer_auth(&token.value)).await
+        untracked(self.discard_token()).await;
+        Ok(request().bearer_auth(untracked(self.token()).await?).send().await?)
+    }
+
+    /// The alternative to `token`, for a server that does not answer an expired token with a 401.
+    #[cached(
+        ttl = |token| token.expires_at - Duration::from_secs(30), errors = "1s", memory_only, audit = false
+    )]
+    pub async fn dated_token(&self) -> Result<Token, Error> {
+        self.log_in().await
     }
 
     pub fn url(&self, path: &str) -> String {

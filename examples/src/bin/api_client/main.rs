@@ -1,4 +1,4 @@
-//! An API client with a token, and the requests that its server gets without and with the cache.
+//! An API client with a token, and how it fares with each fault of its server.
 //!
 //! `cargo run -p hydracache-examples --features http --bin api_client`. The guide's page on HTTP calls
 //! explains the client.
@@ -7,162 +7,252 @@
 
 mod callers;
 mod client;
-mod limit;
+mod pages;
+mod provider;
+mod scene;
 mod upstream;
 
 use std::time::Duration;
 
+use anyhow::Result;
 use futures_util::future::{join_all, try_join_all};
-use hydracache::testing::ManualClock;
-use hydracache::{HydraCache, Runtime};
 use reqwest::StatusCode;
 
-use self::client::{Client, Config, Error};
-use self::upstream::Upstream;
+use self::client::Client;
+use self::scene::{IMPATIENT, PATIENT, Scene, TTL, play};
+use self::upstream::Fault::{self, Busy, Healthy, RefusesTokens, Silent, Slow, Status};
 
-const TTL: Duration = Duration::from_mins(5);
+const DOWN: Fault = Status(StatusCode::INTERNAL_SERVER_ERROR);
+const FORBIDDEN: Fault = Status(StatusCode::FORBIDDEN);
 
-/// A new client with its own server.
-struct Scene {
-    client: Client,
-    upstream: Upstream,
-    clock: ManualClock,
-    is_cached: bool,
+const FAULTS: [(&str, Fault); 6] = [
+    ("healthy", Healthy),
+    ("silence", Silent),
+    ("408", Status(StatusCode::REQUEST_TIMEOUT)),
+    ("429", Busy),
+    ("500", DOWN),
+    ("403", FORBIDDEN),
+];
+
+fn main() -> Result<()> {
+    println!("{:<48}{:>7}{:>9}", "300 calls in a minute", "served", "requests");
+    for (name, fault) in FAULTS {
+        play(async |scene| expired_page(scene, name, fault).await)?;
+    }
+    play(page_after_an_hour)?;
+    play(anyhow_error)?;
+
+    for (name, fault) in FAULTS {
+        play(async |scene| expired_user(scene, name, fault, PATIENT).await)?;
+    }
+    play(async |scene| expired_user(scene, "silence, callers wait 2 s", Silent, IMPATIENT).await)?;
+    play(popular_users)?;
+    play(missing_user)?;
+    play(one_huge_retry_after)?;
+
+    play(async |scene| revoked_tokens(scene, 20).await)?;
+    play(async |scene| revoked_tokens(scene, 5).await)?;
+    play(one_login_for_concurrent_refusals)?;
+    play(async |scene| logins(scene, "401 to every token", RefusesTokens).await)?;
+    play(async |scene| logins(scene, "401 to the login too", Status(StatusCode::UNAUTHORIZED)).await)?;
+    play(dated_token)?;
+
+    play(async |scene| changed_keys(scene, "new", &[Some("old"), Some("new")], "new").await)?;
+    play(async |scene| {
+        changed_keys(scene, "new, beside one without kid", &[None, Some("new")], "new").await
+    })?;
+    play(async |scene| changed_keys(scene, "withdrawn", &[Some("new")], "old").await)?;
+    play(forged_key_ids)?;
+    for (name, fault) in [("silence", Silent), ("500", DOWN)] {
+        play(async |scene| known_signing_key(scene, name, fault).await)?;
+    }
+
+    for (name, fault) in [("silence", Silent), ("500", DOWN), ("403", FORBIDDEN)] {
+        play(async |scene| expired_api_key(scene, name, fault).await)?;
+    }
+    play(revoked_api_key_in_an_outage)?;
+    play(new_api_key_at_a_slow_server)?;
+    play(guessed_api_keys)
 }
 
-type Outcome<T> = Result<T, Box<dyn std::error::Error>>;
+async fn has_page(client: &Client) -> bool {
+    pages::page(&client.http, &client.url("page")).await.is_ok()
+}
 
-#[tokio::main]
-async fn main() -> Outcome<()> {
-    println!("{:<52}{:>8}{:>7}", "requests that the server gets", "uncached", "cached");
-    compare("1,000 concurrent reads of 10 users", "users", popular_users).await?;
-    compare("100 reads of a missing user", "users", missing_user).await?;
-    compare("100 reads of an expired user during an outage", "users", outage).await?;
-    compare("100 reads after a 429 with Retry-After", "users", too_many_requests).await?;
-    compare("logins for 100 reads after the token has expired", "token", expired_token).await?;
-    compare("600 unknown key ids in a minute", "jwks", unknown_key_ids).await?;
-    compare("the same during an outage", "jwks", unknown_key_ids_in_an_outage).await?;
-    compare("50 valid API keys after 500 invalid ones", "accounts", invalid_api_keys).await?;
+async fn expired_page(scene: &Scene, name: &str, fault: Fault) -> Result<()> {
+    assert!(has_page(&scene.client).await);
+    scene.after(Duration::from_mins(1), fault).await;
+    let title = format!("an expired page: {name}");
+    scene.report(&title, "page", PATIENT, async |_| has_page(&scene.client).await).await;
     Ok(())
 }
 
-/// Plays a scenario without and with the cache, and prints the requests of one route.
-async fn compare(
-    title: &str,
-    route: &str,
-    scenario: impl AsyncFn(&Scene) -> Result<(), Error>,
-) -> Outcome<()> {
-    let mut requests = Vec::new();
-    for is_cached in [false, true] {
-        let scene = Scene::new(is_cached).await?;
-        scenario(&scene).await?;
-        assert_eq!(Runtime::current().problems(), [""; 0]);
-        let data = scene.upstream.data();
-        assert!(data.most_at_once <= 4);
-        requests.push(data.requests.get(route).copied().unwrap_or(0));
-    }
-    println!("{title:<52}{:>8}{:>7}", requests[0], requests[1]);
+async fn page_after_an_hour(scene: &Scene) -> Result<()> {
+    assert!(has_page(&scene.client).await);
+    scene.after(Duration::from_mins(59), DOWN).await;
+    assert!(has_page(&scene.client).await);
+    scene.after(Duration::from_mins(2), DOWN).await;
+    assert!(!has_page(&scene.client).await);
     Ok(())
 }
 
-impl Scene {
-    async fn new(is_cached: bool) -> Outcome<Self> {
-        let upstream = Upstream::default();
-        let url = upstream.start().await?;
-        let config = Config {
-            url,
-            client_id: "shop".into(),
-            secret: "not a real one".into(),
-            cache_size: 200,
-            ttl: TTL,
-        };
-        let http = reqwest::Client::builder().timeout(Duration::from_secs(10)).no_proxy().build()?;
-        let mut client = Client::new(config, http);
-        // With a manual clock, minutes pass at once.
-        let clock = ManualClock::new();
-        let cache = HydraCache::local().max_capacity(client.config.cache_size).clock(clock.clone());
-        client.cache = cache.enabled(is_cached).build();
-        Ok(Self { client, upstream, clock, is_cached })
-    }
-
-    /// Leaves the requests so far out of the count.
-    fn count_from_now(&self) {
-        self.upstream.data().requests.clear();
-    }
-}
-
-async fn popular_users(Scene { client, .. }: &Scene) -> Result<(), Error> {
-    try_join_all((0..1_000).map(|at| client.user(at % 10))).await?;
+async fn anyhow_error(scene: &Scene) -> Result<()> {
+    scene.upstream.data().fault = DOWN;
+    let url = scene.client.url("page");
+    let results = join_all((0..200).map(|_| pages::news(&scene.client.http, &url))).await;
+    assert!(
+        results.iter().all(|result| result.as_ref().is_err_and(|error| error.to_string().contains("500")))
+    );
+    assert_eq!(scene.requests("page"), 1);
     Ok(())
 }
 
-async fn missing_user(scene: &Scene) -> Result<(), Error> {
+async fn has_user(client: &Client, id: u64) -> bool {
+    matches!(client.user(id).await, Ok(Some(_)))
+}
+
+async fn expired_user(scene: &Scene, name: &str, fault: Fault, patience: Duration) -> Result<()> {
+    scene.client.user(7).await?;
+    scene.after(TTL, fault).await;
+    let title = format!("an expired user: {name}");
+    scene.report(&title, "users", patience, async |_| has_user(&scene.client, 7).await).await;
+    Ok(())
+}
+
+async fn popular_users(scene: &Scene) -> Result<()> {
+    try_join_all((0..1_000).map(|at| scene.client.user(at % 10))).await?;
+    assert_eq!((scene.requests("users"), scene.requests("token")), (10, 1));
+    Ok(())
+}
+
+async fn missing_user(scene: &Scene) -> Result<()> {
     let client = &scene.client;
     assert!(client.user(1_000).await?.is_none());
     client.rename(1_000, "Ada").await?;
     assert!(client.user(1_000).await?.is_some_and(|user| user.name == "Ada"));
 
-    scene.count_from_now();
-    for _ in 0..100 {
-        assert!(client.user(1_001).await?.is_none());
-    }
+    let is_missing = async |_| matches!(client.user(1_001).await, Ok(None));
+    scene.report("a missing user", "users", PATIENT, is_missing).await;
     Ok(())
 }
 
-async fn outage(scene: &Scene) -> Result<(), Error> {
-    scene.client.user(7).await?;
-    scene.clock.advance(TTL);
-    scene.upstream.data().users_are_down = true;
-    scene.count_from_now();
-    for _ in 0..100 {
-        assert_eq!(scene.client.user(7).await.is_ok(), scene.is_cached, "only the cache has an answer");
-    }
+async fn one_huge_retry_after(scene: &Scene) -> Result<()> {
+    scene.client.user(998).await?;
+    scene.upstream.data().fault = Busy;
+    assert!(scene.client.user(999).await.is_err());
+    scene.upstream.data().fault = Healthy;
+    let title = "new users after one huge Retry-After";
+    scene.report(title, "users", PATIENT, async |id| has_user(&scene.client, id).await).await;
     Ok(())
 }
 
-async fn too_many_requests(scene: &Scene) -> Result<(), Error> {
-    scene.client.user(0).await?;
-    scene.upstream.data().refusal = Some(StatusCode::TOO_MANY_REQUESTS);
-    assert!(scene.client.user(1).await.is_err());
-    scene.count_from_now();
-    assert!(join_all((1..=100).map(|id| scene.client.user(id))).await.iter().all(Result::is_err));
-    assert!(scene.upstream.data().requests.is_empty(), "no route gets a request");
+async fn revoked_tokens(scene: &Scene, seconds: u64) -> Result<()> {
+    scene.client.user(999).await?;
+    let call = async |id: u64| {
+        if id.is_multiple_of(5 * seconds) {
+            scene.upstream.data().generation += 1;
+        }
+        has_user(&scene.client, id).await
+    };
+    scene.report(&format!("logins: a token is revoked every {seconds} s"), "token", PATIENT, call).await;
     Ok(())
 }
 
-async fn expired_token(scene: &Scene) -> Result<(), Error> {
+async fn one_login_for_concurrent_refusals(scene: &Scene) -> Result<()> {
     scene.client.user(0).await?;
     scene.upstream.data().generation += 1;
-    scene.count_from_now();
     try_join_all((1..=100).map(|id| scene.client.user(id))).await?;
-    assert_eq!(Client::user_cache().peek(&scene.client, 0).is_some(), scene.is_cached, "responses stay");
+    assert_eq!(scene.requests("token"), 2);
+    assert!(Client::user_cache().peek(&scene.client, 0).is_some(), "responses outlast their token");
     Ok(())
 }
 
-async fn unknown_key_ids(scene: &Scene) -> Result<(), Error> {
-    for at in 0..600 {
-        assert!(!matches!(scene.client.signing_key(&format!("guess-{at}")).await, Ok(Some(_))));
-        scene.clock.advance(Duration::from_millis(100));
+async fn logins(scene: &Scene, name: &str, fault: Fault) -> Result<()> {
+    scene.client.user(999).await?;
+    scene.upstream.data().fault = fault;
+    let title = format!("logins: {name}");
+    scene.report(&title, "token", PATIENT, async |id| has_user(&scene.client, id).await).await;
+    Ok(())
+}
+
+async fn dated_token(scene: &Scene) -> Result<()> {
+    scene.upstream.data().expires_in = Some(55);
+    let has_token = async |_| scene.client.dated_token().await.is_ok();
+    scene.report("logins: a token expires after 55 s", "token", PATIENT, has_token).await;
+    Ok(())
+}
+
+async fn has_signing_key(client: &Client, id: &str) -> bool {
+    matches!(client.signing_key(id).await, Ok(Some(_)))
+}
+
+/// Publishes the key `old`, and lets the client fetch it.
+async fn use_old_key(scene: &Scene) -> Result<()> {
+    scene.upstream.data().key_ids = vec![Some("old")];
+    assert!(scene.client.signing_key("old").await?.is_some());
+    Ok(())
+}
+
+/// The set changes right after a fetch, which is the worst moment.
+async fn changed_keys(scene: &Scene, name: &str, ids: &[Option<&'static str>], used: &str) -> Result<()> {
+    use_old_key(scene).await?;
+    scene.upstream.data().key_ids = ids.to_vec();
+    let title = format!("a signing key: {name}");
+    scene.report(&title, "jwks", PATIENT, async |_| has_signing_key(&scene.client, used).await).await;
+    Ok(())
+}
+
+async fn forged_key_ids(scene: &Scene) -> Result<()> {
+    use_old_key(scene).await?;
+    let call = async |number| has_signing_key(&scene.client, &format!("forged-{number}")).await;
+    scene.report("a signing key: forged ids", "jwks", PATIENT, call).await;
+    Ok(())
+}
+
+async fn known_signing_key(scene: &Scene, name: &str, fault: Fault) -> Result<()> {
+    use_old_key(scene).await?;
+    scene.after(TTL, fault).await;
+    let title = format!("a signing key: {name}");
+    scene.report(&title, "jwks", IMPATIENT, async |_| has_signing_key(&scene.client, "old").await).await;
+    Ok(())
+}
+
+async fn has_account(client: &Client, api_key: &str) -> bool {
+    matches!(client.account(api_key).await, Ok(Some(_)))
+}
+
+async fn expired_api_key(scene: &Scene, name: &str, fault: Fault) -> Result<()> {
+    scene.client.account("valid-7").await?;
+    scene.after(TTL, fault).await;
+    let title = format!("an expired API key: {name}");
+    scene.report(&title, "accounts", IMPATIENT, async |_| has_account(&scene.client, "valid-7").await).await;
+    Ok(())
+}
+
+async fn revoked_api_key_in_an_outage(scene: &Scene) -> Result<()> {
+    scene.client.account("valid-7").await?;
+    scene.after(TTL, DOWN).await;
+    assert!(has_account(&scene.client, "valid-7").await);
+    scene.client.forget("valid-7");
+    assert!(!has_account(&scene.client, "valid-7").await);
+    Ok(())
+}
+
+async fn new_api_key_at_a_slow_server(scene: &Scene) -> Result<()> {
+    scene.upstream.data().fault = Slow;
+    let title = "a new API key: answers take 3 s";
+    scene.report(title, "accounts", IMPATIENT, async |_| has_account(&scene.client, "valid-7").await).await;
+    Ok(())
+}
+
+async fn guessed_api_keys(scene: &Scene) -> Result<()> {
+    for id in 0..50 {
+        scene.client.account(&format!("valid-{id}")).await?;
     }
-    Ok(())
-}
-
-async fn unknown_key_ids_in_an_outage(scene: &Scene) -> Result<(), Error> {
-    assert!(scene.client.signing_key("current").await?.is_some());
-    scene.clock.advance(TTL);
-    scene.upstream.data().refusal = Some(StatusCode::SERVICE_UNAVAILABLE);
-    scene.count_from_now();
-    unknown_key_ids(scene).await
-}
-
-async fn invalid_api_keys(scene: &Scene) -> Result<(), Error> {
-    let look_up = async |prefix: &str, count: u64| {
-        let keys: Vec<_> = (0..count).map(|id| format!("{prefix}-{id}")).collect();
-        try_join_all(keys.iter().map(|key| scene.client.account(key))).await
-    };
-    look_up("valid", 50).await?;
-    assert_eq!(look_up("guess", 500).await?, [None; 500]);
-    scene.count_from_now();
-    assert!(look_up("valid", 50).await?.iter().all(Option::is_some));
+    for id in 0..500 {
+        assert_eq!(scene.client.account(&format!("guess-{id}")).await?, None);
+    }
+    let call = async |number| has_account(&scene.client, &format!("valid-{}", number % 50)).await;
+    scene.report("50 valid API keys after 500 guesses", "accounts", PATIENT, call).await;
     Ok(())
 }
