@@ -2,7 +2,7 @@
 
 use std::net::TcpListener;
 
-use actix_web::dev::Server;
+use actix_web::dev::{Server, Service as _};
 use actix_web::{App, HttpServer, web};
 use hydracache::nested::tracked_sync;
 use hydracache::prelude::*;
@@ -19,7 +19,11 @@ fn price(db: &Database, id: u64) -> u64 {
 fn start(listener: TcpListener, db: web::Data<Database>) -> std::io::Result<Server> {
     let runtime = Runtime::current();
     let app = move || {
-        App::new().app_data(runtime.enter()).app_data(db.clone()).route("/price", web::get().to(show_price))
+        let runtime = runtime.clone();
+        App::new()
+            .wrap_fn(move |request, next| runtime.scope(next.call(request)))
+            .app_data(db.clone())
+            .route("/price", web::get().to(show_price))
     };
     Ok(HttpServer::new(app).workers(2).listen(listener)?.run())
 }

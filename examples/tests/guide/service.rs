@@ -19,17 +19,14 @@ const TESTING: &str = include_str!("../../../docs/guide/testing.md");
 #[test]
 fn the_blocks_of_the_pages_make_up_the_program() {
     let [install, middleware, layer] = blocks(SEVERAL, "rust,ignore").try_into().unwrap();
-    let [check, _server, audit] = blocks(TESTING, "rust,ignore").try_into().unwrap();
-    let mut service = blocks(SERVICE, "rust,ignore");
-    assert_eq!(service.pop(), Some(check));
+    let [check, _server] = blocks(TESTING, "rust,ignore").try_into().unwrap();
     // Here, the service shares its package with other programs.
     let check = check.replace(".run()", r#".directory("src/bin/users.rs").run()"#);
-    let service = service.join("\n");
+    let service = blocks(SERVICE, "rust,ignore").join("\n");
     let service = service.replace(".nest_service", &format!("{layer}        .nest_service"));
-    assert_eq!(
-        [&service, install, middleware, &check, audit].join("\n"),
-        code(include_str!("../../src/bin/users.rs"))
-    );
+    let program = code(include_str!("../../src/bin/users.rs"));
+    let (without_audit, _) = program.split_once("\n#[hydracache::test(audit").unwrap();
+    assert_eq!([&service, install, middleware, &check].join("\n"), without_audit);
 }
 
 #[test]
