@@ -91,7 +91,7 @@ impl Source {
             Weather::DeadConnection if number == 1 => self.hang().await,
             Weather::Hangs if age < OUTAGE => self.hang().await,
             Weather::Healthy | Weather::DeadConnection | Weather::Hangs | Weather::FailsFast => {
-                sleep(USUAL).await
+                sleep(USUAL).await;
             }
             Weather::Slow | Weather::FailsSlowly => sleep(SLOW).await,
             Weather::VerySlow => sleep(VERY_SLOW).await,
@@ -120,6 +120,6 @@ impl Source {
 
     async fn hang(&self) {
         self.loads().hung += 1;
-        pending().await
+        pending::<()>().await;
     }
 }

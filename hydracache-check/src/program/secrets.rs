@@ -1,6 +1,6 @@
 //! Finds the columns whose values must not be in a tag, because operators and Redis see tags.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Program, column_tag};
 use crate::model::bindings::{Id, Value};
@@ -48,11 +48,12 @@ impl Program<'_> {
     /// Whether the key's hidden argument selects a row that refers to this table, as a session does to its
     /// user. The secret is then in that row, and the user's id is not one.
     fn has_child_by_key(&self, read: FunctionId, key: &str, parent: &Use) -> bool {
-        let is_hidden = |name: &str| {
-            let is_shown_or_called =
-                key.contains(&format!("{{{name}}}")) || key.contains(&format!("{name}("));
-            words(key).any(|word| word == name) && !is_shown_or_called
-        };
+        let is_shown_or_called =
+            |name: &&str| key.contains(&format!("{{{name}}}")) || key.contains(&format!("{name}("));
+        let in_calls = key.split('{').filter_map(|part| Some(part.split_once('(')?.1));
+        let hidden: BTreeSet<_> = in_calls.flat_map(words).filter(|name| !is_shown_or_called(name)).collect();
+        // Of two hidden arguments, the other one may be the parent's key.
+        let is_hidden = |name: &str| hidden.len() == 1 && hidden.contains(name);
         self.reads[&read].uses.iter().filter(|child| child.table != parent.table).any(|child| {
             let Some(table) = self.schema.tables.get(&child.table) else { return false };
             let gets_secret = |column: &String| {

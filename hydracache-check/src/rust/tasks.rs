@@ -144,9 +144,7 @@ pub(super) fn is_worker_loop(expr: &Expr) -> bool {
 fn has_own_exit(outer: &Expr) -> bool {
     let exits = |code: &Expr, is_loop: bool| {
         code.find_all(Macros::Parsed, |node| match node {
-            Node::Expr(Expr::Break(own)) if !is_loop || own.label.is_none() => {
-                Some(own.break_token.span.start())
-            }
+            Node::Expr(Expr::Break(own)) if !is_loop || ends(code, own) => Some(own.break_token.span.start()),
             Node::Expr(Expr::Return(own)) if !is_loop => {
                 let error = own.expr.as_deref().and_then(|value| wrapped_in(value, "Err"));
                 error.is_none().then(|| own.return_token.span.start())
@@ -156,11 +154,28 @@ fn has_own_exit(outer: &Expr) -> bool {
     };
     let inner = outer.find_all(Macros::Parsed, |node| match node {
         Node::Expr(own) if std::ptr::eq(own, outer) => None,
-        Node::Expr(own @ (Expr::Loop(_) | Expr::While(_) | Expr::ForLoop(_))) => Some(exits(own, true)),
+        Node::Expr(own @ (Expr::Loop(_) | Expr::While(_) | Expr::ForLoop(_) | Expr::Block(_))) => {
+            Some(exits(own, true))
+        }
         Node::Expr(own @ (Expr::Closure(_) | Expr::Async(_))) => Some(exits(own, false)),
         _ => None,
     });
     exits(outer, false).iter().any(|exit| !inner.iter().any(|own| own.contains(exit)))
+}
+
+/// Whether a `break` inside a loop or a block goes no further than its end.
+fn ends(code: &Expr, exit: &syn::ExprBreak) -> bool {
+    let label = match code {
+        Expr::Loop(own) => &own.label,
+        Expr::While(own) => &own.label,
+        Expr::ForLoop(own) => &own.label,
+        Expr::Block(own) => &own.label,
+        _ => &None,
+    };
+    match &exit.label {
+        Some(name) => label.as_ref().is_some_and(|label| label.name.ident == name.ident),
+        None => !matches!(code, Expr::Block(_)),
+    }
 }
 
 /// Whether it is a loop that may wait for something other than the database, as for a socket.

@@ -34,6 +34,7 @@ fn only_its_own_invalidations_cover_a_task() {
             "fn f() { loop { timer.tick().await; if let Err(error) = WRITE { return Err(error); } } }",
             "f>page",
         ),
+        ("fn f() { loop { timer.tick().await; 'retry: for _ in 0..3 { WRITE; break 'retry; } } }", "f>page"),
         ("fn f() { while let Ok(job) = jobs.recv() { job.map(|own| { return own; }); WRITE; } }", "f>page"),
         ("fn f() { tokio::spawn(async { WRITE; forget(); }); }", ""),
         (r#"fn f() { loop { WRITE; cache.invalidate_tag("badges_of:1"); } }"#, ""),

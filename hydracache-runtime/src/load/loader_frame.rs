@@ -31,7 +31,8 @@ impl LoaderFrame {
 
     /// The frame for the loader of `claim`. A load that asks other processes first passes `false` for
     /// `has_span`, and opens its span only when it is certain that the loader runs.
-    #[inline]
+    #[allow(clippy::inline_always, reason = "each miss calls it")]
+    #[inline(always)]
     pub(super) fn of(claim: &Arc<Claim>, has_span: bool) -> Self {
         let mut frame = Self::new(Frame::current().for_load(claim));
         if has_span {

@@ -190,3 +190,25 @@ fn a_negative_duration_that_was_cast_to_u64_stores_nothing() {
     });
     assert!(runtime.problems().concat().contains("cast to `u64`"));
 }
+
+#[tokio::test]
+async fn a_ttl_that_the_tier_does_not_cut_is_no_problem() {
+    #[cached(ttl = "7d", idle = "1h")]
+    async fn idle_first(id: u32) -> u32 {
+        id
+    }
+    #[cached(ttl = "7d", memory_only)]
+    async fn local(id: u32) -> u32 {
+        id
+    }
+    let cache = HydraCache::local().tier(hydracache::testing::InMemoryTier::new()).build();
+    let runtime = crate::support::runtime_over(cache);
+    let calls = async {
+        assert_eq!(idle_first(1).await, 1);
+        local::put(2, 5).await.unwrap();
+        assert_eq!(local(2).await, 5);
+    };
+    runtime.scope(calls).await;
+    let problems = format!("{:?}", runtime.problems());
+    assert!(!problems.contains("tier_max_ttl"), "{problems}");
+}

@@ -59,6 +59,19 @@ fn large_errors_of_manual_loads_stay_within_the_size_of_their_cache() {
 }
 
 #[test]
+fn an_error_that_is_too_large_to_be_cached_is_reported() {
+    #[cached(max_bytes = "64KiB", errors = "1m")]
+    fn huge_page() -> Result<String, Refused> {
+        Err(Refused::large())
+    }
+    isolated_sync(|| {
+        assert!(huge_page().is_err());
+        let problems = format!("{:?}", hydracache::Runtime::current().problems());
+        assert!(problems.contains("its error weighs more"), "{problems}");
+    });
+}
+
+#[test]
 fn small_errors_all_stay_even_without_debug() {
     #[derive(Clone)]
     struct Silent;
