@@ -296,7 +296,6 @@ fn a_value_that_the_body_may_change_is_not_stored() {
 
 #[test]
 fn a_value_is_not_stored_under_an_id_that_the_body_replaces() {
-    #[allow(deprecated, reason = "that is the mistake")]
     #[cache_put(note(row.id))]
     fn insert(row: &mut Note) -> Note {
         row.id = 7;

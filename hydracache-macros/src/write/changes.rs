@@ -2,16 +2,13 @@
 //!
 //! Targets and values without `result` are evaluated before the body, which may consume the arguments.
 
-use proc_macro2::{Span, TokenStream};
-use quote::{ToTokens, quote_spanned};
+use quote::ToTokens;
 use syn::ext::IdentExt;
-use syn::spanned::Spanned;
 use syn::visit::{self, Visit};
 use syn::{Expr, ExprAssign, FnArg, Local, Pat};
 
 use crate::cached::signature::{Signature, bound_names};
-use crate::cached::tokens::runtime_at;
-use crate::diagnostics::{generated, spelled};
+use crate::diagnostics::spelled;
 use crate::parsing::values::mentions;
 
 /// What a function may change of its arguments.
@@ -19,8 +16,8 @@ use crate::parsing::values::mentions;
 pub(super) struct Changes {
     /// `self` and the arguments that are `mut` or `&mut`.
     arguments: Vec<String>,
-    /// The fields that the body assigns, such as `self.id`, and where.
-    fields: Vec<(String, Span)>,
+    /// The fields that the body assigns, such as `self.id`.
+    fields: Vec<String>,
 }
 
 impl Changes {
@@ -50,21 +47,19 @@ impl Changes {
             .map(String::as_str)
     }
 
-    /// Where the body assigns a field that a target uses. `target` is its code, as text.
-    pub(super) fn assignment_in(&self, target: &str) -> Option<Span> {
+    /// Whether the body assigns a field that a target uses. `target` is its code, as text.
+    pub(super) fn assigns_field_of(&self, target: &str) -> bool {
         let outside_strings: Vec<_> = target.split('"').step_by(2).collect();
         let target = outside_strings.join(" ").replace(" . ", ".");
         // Without such an argument, the body assigns the field of a local variable with the same name.
-        if !self.arguments.iter().any(|name| has_place(&target, name)) {
-            return None;
-        }
-        self.fields.iter().find(|(field, _)| has_place(&target, field)).map(|(_, span)| *span)
+        let has_argument = self.arguments.iter().any(|name| has_place(&target, name));
+        has_argument && self.fields.iter().any(|field| has_place(&target, field))
     }
 
     fn add_fields(&mut self, assigned: &Expr) {
         match assigned {
             Expr::Tuple(tuple) => tuple.elems.iter().for_each(|one| self.add_fields(one)),
-            Expr::Field(_) => self.fields.push((as_written(assigned), assigned.span())),
+            Expr::Field(_) => self.fields.push(as_written(assigned)),
             _ => {}
         }
     }
@@ -86,12 +81,6 @@ impl Visit<'_> for Changes {
         }
         visit::visit_local(self, local);
     }
-}
-
-/// The statement that makes the compiler warn of an assignment.
-pub(super) fn warning(assignment: Span) -> TokenStream {
-    let runtime = runtime_at(assignment);
-    quote_spanned!(generated(assignment)=> #runtime::assigned_target();)
 }
 
 /// `#[async_trait]` renames `self` in the body, but not in the attribute.

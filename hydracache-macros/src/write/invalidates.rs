@@ -116,14 +116,6 @@ impl Invalidates {
         self.tags.iter().chain(self.rows.iter().flat_map(|rows| &rows.tags))
     }
 
-    /// The code of the target as text, if the attribute has only one, and that is computed before the body.
-    pub(super) fn only_early_target(&self) -> Option<String> {
-        let mut shown: Vec<_> = self.targets.iter().map(Target::shown).collect();
-        shown.extend(self.tags.iter().map(Tag::code));
-        shown.extend(self.rows.iter().flat_map(|rows| rows.shown_targets().chain(rows.code_of_tags())));
-        if shown.len() == 1 && self.all.is_empty() && !self.has_late_targets() { shown.pop() } else { None }
-    }
-
     /// The entries that are known only after the body has run.
     pub(crate) fn late_targets(&self) -> impl Iterator<Item = &Target> {
         let in_loops = self.late_rows().flat_map(|rows| &rows.targets);

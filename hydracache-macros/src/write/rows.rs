@@ -79,16 +79,8 @@ impl Rows {
 
     /// How the registry shows its entries.
     pub(crate) fn shown_targets(&self) -> impl Iterator<Item = String> {
-        self.targets.iter().map(|target| self.with_loop(&target.shown()))
-    }
-
-    /// The code of its tags in the same form.
-    pub(super) fn code_of_tags(&self) -> impl Iterator<Item = String> {
-        self.tags.iter().map(|tag| self.with_loop(&tag.code()))
-    }
-
-    fn with_loop(&self, shown: &str) -> String {
-        format!("{shown} for {} in {}", spelled(&self.pattern), spelled(&self.list))
+        let (pattern, list) = (spelled(&self.pattern), spelled(&self.list));
+        self.targets.iter().map(move |target| format!("{} for {pattern} in {list}", target.shown()))
     }
 
     /// The loop around these statements.

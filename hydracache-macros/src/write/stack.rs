@@ -37,11 +37,6 @@ impl Stack {
         (Self { inner, outer }, arguments)
     }
 
-    /// Whether no other write attribute is known on the function.
-    pub(super) fn is_alone(self) -> bool {
-        self.inner == Acts::Never && self.outer.is_none()
-    }
-
     /// The call that tells a guard of its neighbours.
     pub(super) fn on_guard(self, span: Span) -> Option<TokenStream> {
         let (has_inner, has_outer) = (self.inner != Acts::Never, self.outer.is_some());

@@ -36,12 +36,6 @@ impl Tag {
         }
     }
 
-    /// The code in the tag, as text. The rest of a template may look like code too, as in `user.name:{id}`.
-    pub(super) fn code(&self) -> String {
-        let Self::Template { written, .. } = self else { return self.shown() };
-        written.split(['{', '}']).skip(1).step_by(2).collect::<Vec<_>>().join(" ")
-    }
-
     /// `user:?` for `user:{result.id}`: the tag of a row that does not exist. It invalidates what the tag of
     /// every user would, and nothing else. `None` if no such start is known.
     pub(super) fn of_any_result(&self) -> Option<String> {

@@ -7,7 +7,6 @@ use hydracache::{HydraCache, cached, cached_impl, invalidates};
 #[derive(Clone, Default)]
 pub struct Leaflet {
     id: u64,
-    idle: bool,
 }
 
 #[cached(tags = ["leaflet:{id}"])]
@@ -16,41 +15,16 @@ fn leaflet(id: u64) -> u64 {
 }
 
 impl Leaflet {
-    /// The advice of the warning.
     #[invalidates(tags = ["leaflet:{result}"])]
     fn insert(&mut self) -> u64 {
         self.id = 7;
         self.id
     }
 
-    #[invalidates(leaflet(self.id), leaflet(to))]
-    fn renumber(&mut self, to: u64) {
-        self.id = to;
+    #[invalidates(tags = ["leaflet:{self.id}"])]
+    fn withdraw(&mut self) {
+        self.id = 0;
     }
-
-    #[invalidates(leaflet(self.id))]
-    #[invalidates(leaflet(to))]
-    fn renumber_with_two_attributes(&mut self, to: u64) {
-        self.id = to;
-    }
-
-    #[invalidates(leaflet(self.id))]
-    fn other_fields(&mut self, copy: &mut Self) {
-        self.idle = true;
-        copy.id = self.id;
-    }
-}
-
-#[invalidates(tags = ["leaflet.idle:{leaflet.id}"])]
-fn with_a_column_in_the_tag(leaflet: &mut Leaflet) {
-    leaflet.idle = true;
-}
-
-#[invalidates(leaflet(row.id))]
-fn copy_of(row: &Leaflet) -> Leaflet {
-    let mut row = row.clone();
-    row.id = 0;
-    row
 }
 
 struct Printer {
@@ -72,10 +46,13 @@ impl Printer {
 }
 
 #[test]
-fn the_advice_invalidates_the_new_row_and_the_entries_of_an_instance() {
+fn a_write_invalidates_the_new_row_the_old_row_and_the_entries_of_an_instance() {
     crate::isolated(|| {
         leaflet(7);
         Leaflet::default().insert();
+        assert_eq!(leaflet::peek(7), None);
+        leaflet(7);
+        Leaflet { id: 7 }.withdraw();
         assert_eq!(leaflet::peek(7), None);
 
         let printer = Printer { cache: HydraCache::local().build() };

@@ -1,12 +1,5 @@
 //! What the compiler says about the target of a write.
 
-/// A compiler warning. A target is computed before the body, which then changes it.
-#[deprecated(note = "the attribute reads this field before the body assigns it, so only the old value is \
-                     invalidated: return the new value and invalidate that, as in \
-                     `#[invalidates(tags = [\"user:{result}\"])]`")]
-#[inline]
-pub const fn assigned_target() {}
-
 /// How many arguments a method takes as the target of `#[invalidates]`, of `#[cache_put]` and of `all(..)`.
 #[derive(Debug)]
 pub struct Takes<const ENTRY: usize, const PUT: usize, const ALL: usize>;
