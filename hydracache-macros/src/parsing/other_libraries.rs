@@ -14,25 +14,26 @@ pub(super) const SYNONYMS: [(&str, &str); 7] = [
 /// What to write in `#[cached]` instead of an option of another library, where a new name is not enough.
 pub(super) fn instead_of(option: &str) -> Option<&'static str> {
     Some(match option {
-        "ttl_secs" | "time" => "write `ttl = \"60s\"`",
+        "ttl_secs" | "time" => "write your seconds into `ttl`, as a string that ends in `s`",
         "sync_writes" => {
-            "remove it, because callers share a load by default; if a slow load must never run twice, write `hedge = false`"
+            "remove it, because callers share a load by default; for `false`, write `single_flight = false`; a body \
+             can still run twice, so for a one-time token see `hydracache::manual::reference::recipes`"
         }
-        "ttl_millis" => "write `ttl = \"250ms\"`",
-        "refresh" | "time_refresh" => "write `idle = \"60s\"` instead of the time to live",
+        "ttl_millis" => "write your milliseconds into `ttl`, as a string that ends in `ms`",
+        "refresh" | "time_refresh" => "remove it; for `true`, move your time to live from `ttl` to `idle`",
         "expires" => "write `ttl = |value| value.expires_in`",
         "convert" => "write the key itself into `key`, instead of its type: `key = \"{tenant}:{id}\"`",
-        "max_size" | "size" | "Capacity" => "write `max_capacity = 100`",
+        "max_size" | "size" | "Capacity" => "rename it to `max_capacity`",
         "unbound" => "write `max_capacity = \"unlimited\"`",
         "ty" | "type" | "create" => {
-            "remove it, and state the size and the lifespan of the store, as in `max_capacity = 100, ttl = \"60s\"`"
+            "remove it, and write the size of your store into `max_capacity`, and its lifespan into `ttl`"
         }
-        "result" => "remove it; only `Ok` is cached, unless you write `errors = \"5s\"`",
-        "cache_err" => "write `errors = \"5s\"`",
-        "option" => "write `none = \"skip\"`",
+        "result" => "remove it; only `Ok` is cached, unless you give `errors` a lifetime",
+        "cache_err" => "remove it; for `true`, give `errors` a lifetime",
+        "option" => "write `none = \"skip\"` for `true`, or `none = \"cache\"` for `false`",
         "cache_none" => "write `none = \"cache\"`, or `none = \"skip\"` for `false`",
         "result_fallback" => {
-            "write `stale_on_error = \"1h\"`; if an error can be an answer such as \"not allowed\", also add `stale_if`"
+            "remove it; for `true`, give `stale_on_error` a duration; if an error can be an answer such as \"not allowed\", also add `stale_if`"
         }
         "with_cached_flag" => "remove it, and return `hydracache::Cached<T>`",
         "force_refresh" => "remove it, and call `refresh` of the handle, as in `get_user::refresh(id)`",
@@ -47,11 +48,11 @@ pub(super) fn instead_of(option: &str) -> Option<&'static str> {
         "sync_to_disk_on_cache_change" | "connection_config" => {
             "remove it; a `DiskTier` writes each value before its call returns, but does not sync it"
         }
-        "cache_prefix_block" => "write `name = \"users.get\"`",
+        "cache_prefix_block" => "write your prefix into `name`",
         "key_segments" => "write `key = \"user:{id}\"`",
         "tag_segments" => "write `tags = [\"users\", \"user:{id}\"]`",
         "map_error" => "remove it; if the second tier fails, the function runs",
-        "TimeToLive" => "write `ttl = Duration::from_secs(60)` or `ttl = \"60s\"`",
+        "TimeToLive" => "write your duration into `ttl`",
         "Ignore" => "list all such arguments in one `skip(db, trace)`",
         "SharedCache" => "remove it; all threads share the cache",
         "CustomHasher" | "HasherInit" => "remove it; there is no hasher to choose",

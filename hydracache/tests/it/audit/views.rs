@@ -89,7 +89,7 @@ fn a_forgotten_invalidation_is_found_with_its_field() {
     for (message, part) in [
         (alarm(printed), "value[0].value: cached 0, source 1"),
         (alarm(written), "value.version: cached 0, source 1"),
-        (alarm(in_memory), "value.value: not shown"),
+        (alarm(in_memory), "value.value: not shown (to see it, select it with `audit_by`)"),
         (alarm(|source| in_bulk(source, &[1])), "value.value: cached 0, source 1"),
         (
             of(|source| Arc::new((noise(), source.read()))),
