@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use proc_macro2::{Span, TokenStream, TokenTree};
+use proc_macro2::{Delimiter, Span, TokenStream, TokenTree};
 use quote::{ToTokens, format_ident, quote, quote_spanned};
 use syn::ext::IdentExt;
 use syn::spanned::Spanned;
@@ -211,15 +211,27 @@ fn calls(tokens: TokenStream, name: &Ident) -> bool {
         TokenTree::Ident(ident) if ident == name => {
             let is_own = match &tokens[..at] {
                 [.., owner, dot] if is_punct(dot, '.') => is_self(owner),
-                [.., owner, _, colon] if is_punct(colon, ':') => is_self(owner),
-                [.., colon] => !is_punct(colon, ':'),
-                [] => true,
+                [.., owner, one, two] if is_punct(one, ':') && is_punct(two, ':') => is_self(owner),
+                _ => true,
             };
-            let next = tokens.get(at + 1);
-            is_own && next.is_some_and(|next| matches!(next, TokenTree::Group(_)) || is_punct(next, ':'))
+            is_own && continues_call(&tokens[at + 1..])
         }
         _ => false,
     })
+}
+
+/// Whether the tokens after a name make it a call: arguments, a turbofish, or a function of the handle that
+/// runs the body.
+fn continues_call(tokens: &[TokenTree]) -> bool {
+    const RUN_THE_BODY: [&str; 6] = ["uncached", "fetch", "refresh", "one", "get_many", "warm"];
+    match tokens {
+        [TokenTree::Group(group), ..] => group.delimiter() == Delimiter::Parenthesis,
+        [one, two, next, ..] if is_punct(one, ':') && is_punct(two, ':') => match next {
+            TokenTree::Ident(word) => RUN_THE_BODY.iter().any(|runs| word == runs),
+            _ => is_punct(next, '<'),
+        },
+        _ => false,
+    }
 }
 
 fn argument(at: usize, pattern: &Pat, ty: &Type) -> Argument {
@@ -288,6 +300,14 @@ mod tests {
                 false,
             ),
             (quote!({ row.find }), false),
+            (quote!(find::refresh(n)), true),
+            (quote!(Node { next: find(n) }), true),
+            (quote!(find::peek(n)), false),
+            (quote!(let find: u64 = 1;), false),
+            (quote!(let find: ::std::string::String;), false),
+            (quote!(Row { find: 1 }), false),
+            (quote!(match find {}), false),
+            (quote!(find[0]), false),
         ] {
             assert_eq!(calls(body.clone(), &name), expected, "{body}");
         }

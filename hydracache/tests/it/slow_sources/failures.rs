@@ -37,6 +37,51 @@ fn the_time_of_an_error_counts_from_the_failure() {
 }
 
 #[test]
+fn an_explicit_errors_inherits_no_lifetime_but_ends_with_an_invalidation() {
+    #[cached(skip(source), ttl = seconds(ttl))]
+    async fn inner(source: Source, ttl: u64) -> Result<u64, Down> {
+        source.load().await
+    }
+    #[cached(skip(source), errors = "1m")]
+    async fn outer(source: Source, ttl: u64) -> Result<u64, Down> {
+        inner(source, ttl).await
+    }
+    #[cached(skip(source), ttl = "1h", errors = "1m", inherit_ttl)]
+    async fn inheriting(source: Source, ttl: u64) -> Result<u64, Down> {
+        inner(source, ttl).await
+    }
+    for ttl in [0, 30] {
+        simulate(async || {
+            let source = Source::new(&[(30, Err(Down))]);
+            for (pause, loads) in [(0, 1), (59, 1), (2, 2)] {
+                sleep(seconds(pause)).await;
+                assert_eq!((outer(source.clone(), ttl).await, source.loads()), (Err(Down), loads));
+            }
+            inner::invalidate(ttl).await.unwrap();
+            assert_eq!((outer(source.clone(), ttl).await, source.loads()), (Err(Down), 3));
+            for loads in [4, 5] {
+                assert_eq!((inheriting(source.clone(), ttl).await, source.loads()), (Err(Down), loads));
+            }
+        });
+    }
+}
+
+#[test]
+fn a_load_outlives_its_caller_although_its_body_names_the_function() {
+    #[cached(skip(source))]
+    async fn rate(source: Source) -> Result<u64, Down> {
+        let previous = rate::peek().unwrap_or_default();
+        let rate: u64 = source.load().await?;
+        Ok(rate + previous)
+    }
+    simulate(async || {
+        timeout(seconds(1), rate(Source::new(&[(2, Ok(7))]))).await.unwrap_err();
+        sleep(seconds(2)).await;
+        assert_eq!(rate::peek(), Some(7));
+    });
+}
+
+#[test]
 fn the_time_of_a_value_counts_from_the_start_of_its_load() {
     simulate(async || {
         pull(Source::new(&[(20, Ok(7))])).await.unwrap();
