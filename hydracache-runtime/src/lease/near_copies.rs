@@ -58,6 +58,11 @@ impl NearCopies {
         }
     }
 
+    /// The time on the clock of the cache.
+    pub(crate) fn now(&self) -> Tick {
+        Tick::of(&*self.clock)
+    }
+
     pub(crate) fn end_standby(&self) {
         if let Some(standby) = self.standby.upgrade() {
             standby.end();

@@ -59,6 +59,10 @@ impl Problems {
         self.0.lock().retain(|known| known.kind != kind || known.subject != subject);
     }
 
+    pub(super) fn remove_kind(&self, kind: ProblemKind) {
+        self.0.lock().retain(|known| known.kind != kind);
+    }
+
     /// Forgets one finding, and keeps the others of its subject.
     pub(crate) fn remove_finding(&self, kind: ProblemKind, subject: &str, finding: Finding) {
         let withdrawn = Problem::new(kind, subject, finding);

@@ -18,15 +18,18 @@
 //! | `finding.rs` | the cause of one case, and its own fix |
 //! | `case.rs` | a problem: a kind, a subject and a finding |
 //! | `list.rs` | the problems of one owner |
+//! | `incidents.rs` | when a problem that depends on timing is listed, and when it is withdrawn |
 
 mod case;
 mod finding;
+mod incidents;
 mod kinds;
 mod list;
 
 pub use case::Problem;
 pub use finding::Finding;
 pub(crate) use finding::finding;
+pub(crate) use incidents::{Incidents, QUIET};
 pub(crate) use kinds::Harm;
 pub use kinds::ProblemKind;
 pub use list::Problems;

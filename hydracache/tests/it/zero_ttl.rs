@@ -207,3 +207,24 @@ fn a_zero_default_of_the_cache_leaves_only_functions_with_a_ttl_cached() {
     });
     assert_eq!(runtime.problems(), [""; 0]);
 }
+
+#[test]
+fn a_recursion_that_inherits_a_zero_computes_each_state_once_in_each_call() {
+    #[cached(skip(rates))]
+    fn cost(rates: &Rates, stops: u64) -> u64 {
+        if stops < 2 { rates.rate() } else { cost(rates, stops - 1) + cost(rates, stops - 2) }
+    }
+    #[cached(skip(rates), ttl = "1h")]
+    fn offer(rates: &Rates) -> u64 {
+        cost(rates, 20)
+    }
+    with_rates(|rates| {
+        for rate in [1, 2] {
+            rates.rate.store(rate, SeqCst);
+            assert_eq!((cost(rates, 20), cost::stats().loads), (10_946 * rate, 21 * rate));
+        }
+        assert_eq!((offer(rates), offer::peek()), (21_892, Some(21_892)));
+        rates.set(3);
+        assert_eq!(offer(rates), 32_838);
+    });
+}

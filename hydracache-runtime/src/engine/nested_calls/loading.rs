@@ -111,17 +111,25 @@ impl Claim {
 
     #[inline]
     pub(crate) fn has_kept_value(&self) -> bool {
-        self.recursion().is_some_and(|recursion| recursion.kept(&self.key).is_some())
+        self.as_state().is_some_and(|recursion| recursion.kept(&self.key).is_some())
     }
 
-    /// A value that the recursion around the call has loaded, but could not store.
+    /// A value that the recursion around the call has loaded, but that was not stored or has expired.
     #[inline]
     pub(crate) fn kept_by_recursion(&self) -> Option<Arc<Entry>> {
-        let recursion = self.recursion()?;
+        let recursion = self.as_state()?;
         let entry = recursion.kept(&self.key)?;
+        // An expired entry that is still stored has missed no invalidation, and its readers track its expiry.
+        let stored = self.engine.peek_valid(self.key.as_ref());
+        let has_only_expired = stored.is_some_and(|stored| Arc::ptr_eq(&stored, &entry));
+        if !has_only_expired {
+            if !self.is_in_recursion() {
+                return None;
+            }
+            // The value is recent enough only for this recursion, and so is whatever is made of it.
+            keep_private();
+        }
         recursion.outermost_states().reuse.record_hit();
-        // The value is recent enough only for this recursion, and so is whatever is made of it.
-        keep_private();
         Some(entry)
     }
 }

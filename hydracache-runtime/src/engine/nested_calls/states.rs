@@ -80,7 +80,7 @@ impl Room {
 impl Claim {
     /// `None` unless the load is inside another one of its function.
     #[inline]
-    fn as_state(&self) -> Option<&Recursions> {
+    pub(super) fn as_state(&self) -> Option<&Recursions> {
         let recursions = self.recursions.get()?;
         // Raw keys count as one function if they share their first segment, which may be a coincidence.
         let is_sure = self.tags.have_namespace();
@@ -153,7 +153,7 @@ impl Claim {
         }
     }
 
-    /// Lets the recursion around this load, if there is one, keep an entry that was not stored.
+    /// Lets the recursion around this load, if there is one, keep an entry that no look-up will find.
     pub(crate) fn keep_for_recursion(&self, entry: &Arc<Entry>) {
         // An entry that can be weighed has the weight 0 only if the cache has refused it for its size.
         let is_too_large =
@@ -161,7 +161,7 @@ impl Claim {
         if is_too_large {
             return;
         }
-        let Some(recursions) = self.recursion() else { return };
+        let Some(recursions) = self.as_state() else { return };
         let room = self.room();
         let weight = room.weigh(entry, recursions.states());
         let most = self.most_states(recursions.outermost_states()).unwrap_or(usize::MAX);

@@ -61,6 +61,10 @@ impl Breaker {
         (self.openings, self.opened_at)
     }
 
+    pub(crate) fn has_last_call_failed(&self) -> bool {
+        self.failures > 0
+    }
+
     /// Whether calls are kept from the tier.
     pub(crate) fn is_open(&self) -> bool {
         self.open_until != 0

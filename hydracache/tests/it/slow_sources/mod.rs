@@ -5,6 +5,7 @@ mod cancelled;
 mod failures;
 mod given_up;
 mod hedges;
+mod incidents;
 mod random;
 mod storms;
 mod turns;

@@ -301,20 +301,19 @@ pub(crate) async fn memoized_without_its_input(cured: bool) -> Runtime {
     rounds(local(), async |_| assert_eq!(tax(8, cured.then(tax_percent)), 2)).await
 }
 
-/// After many quick loads, nine keys with two callers each become slow. Each second caller wants a hedged
-/// load.
-pub(crate) async fn many_slow_loads(cured: bool) -> Runtime {
-    #[cached]
-    async fn price(id: u8) {
-        CLOCK.advance(SECOND / 1000);
-        for _ in 0..if id < 9 { 40 } else { 0 } {
+/// Nine values are due at once, and each refresh takes longer than they live.
+pub(crate) async fn many_slow_refreshes(cured: bool) -> Runtime {
+    #[cached(ttl = "1s", stale_while_revalidate = "1h")]
+    async fn price(_id: u8) {
+        for _ in 0..3 {
             yield_now().await;
         }
     }
-    let runtime = installed(local().clock(CLOCK.clone()).max_extra_loads(if cured { 99 } else { 1 }));
-    join_all((9..99).map(price)).await;
-    tokio::join!(join_all((0..9).chain(0..9).map(price)), pass(5));
-    runtime
+    rounds(local().max_extra_loads(if cured { 99 } else { 1 }), async |_| {
+        join_all((0..9).map(price)).await;
+        pass(5).await;
+    })
+    .await
 }
 
 #[tokio::test]

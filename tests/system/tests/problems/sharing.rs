@@ -220,7 +220,9 @@ pub(crate) async fn unverified(cured: bool) -> Runtime {
         tier.disconnect();
     }
     clock.advance(120 * SECOND);
-    assert_eq!(runtime.scope(rate(true)).await.is_ok(), cured);
+    for _ in 0..2 {
+        assert_eq!(runtime.scope(rate(true)).await.is_ok(), cured);
+    }
     runtime
 }
 

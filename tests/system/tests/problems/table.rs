@@ -108,7 +108,7 @@ rows! {
     UnsharedError, unshared_error, Loads, "in an `Arc`", calls::error_outside_an_arc;
     UnsharedError, unshared_error, Loads, "`share_error`", calls::error_without_a_copy;
     StoppedLoad, stopped_load, Loads, "`load_timeout`", calls::stopped_load;
-    ExtraLoads, extra_loads, Loads, "raise `max_extra_loads`", calls::many_slow_loads;
+    ExtraLoads, extra_loads, Loads, "raise `max_extra_loads`", calls::many_slow_refreshes;
     KeyNotSerialized, key_not_serialized, Loads, "from its fields", calls::key_not_serialized;
     SourceWithoutLag, source_without_lag, Loads, "`lag = \"2s\"`", calls::source_without_lag;
     MemoizedReadsCache, memoized_reads_cache, Loads, "with `#[cached]`", calls::memoized_instead_of_cached;

@@ -65,6 +65,8 @@ async fn a_stale_value_that_the_tier_cannot_confirm_is_cured() {
         if is_tier_back {
             tier.resume();
         }
+        // One failure is no problem yet.
+        _ = runtime.scope(rate(true)).await;
         (runtime.scope(rate(true)).await, cures(&runtime).await)
     };
     let (answer, before) = during_an_outage(false, false).await;
