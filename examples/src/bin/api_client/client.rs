@@ -68,7 +68,7 @@ pub fn is_outage(status: Option<StatusCode>) -> bool {
 
 #[cached_impl(cache = self.cache, receiver = (&self.config.url, &self.config.client_id))]
 impl Client {
-    #[cached(ttl = "50m", errors = "1s", memory_only, audit = false)]
+    #[cached(ttl = "50m", stale_on_error = "9m", errors = "1s", memory_only, audit = false)]
     async fn token(&self) -> Result<String, Error> {
         Ok(self.log_in().await?.value)
     }

@@ -20,7 +20,7 @@ use reqwest::StatusCode;
 
 use self::client::Client;
 use self::scene::{IMPATIENT, PATIENT, Scene, TTL, play};
-use self::upstream::Fault::{self, Busy, Healthy, RefusesTokens, Silent, Slow, Status};
+use self::upstream::Fault::{self, Busy, Healthy, LoginIsDown, RefusesTokens, Silent, Slow, Status};
 
 const DOWN: Fault = Status(StatusCode::INTERNAL_SERVER_ERROR);
 const FORBIDDEN: Fault = Status(StatusCode::FORBIDDEN);
@@ -55,7 +55,9 @@ fn main() -> Result<()> {
     play(one_login_for_concurrent_refusals)?;
     play(async |scene| logins(scene, "401 to every token", RefusesTokens).await)?;
     play(async |scene| logins(scene, "401 to the login too", Status(StatusCode::UNAUTHORIZED)).await)?;
+    play(valid_token_while_the_login_is_down)?;
     play(dated_token)?;
+    play(token_that_is_about_to_expire)?;
 
     play(async |scene| changed_keys(scene, "new", &[Some("old"), Some("new")], "new").await)?;
     play(async |scene| {
@@ -172,6 +174,22 @@ async fn logins(scene: &Scene, name: &str, fault: Fault) -> Result<()> {
     scene.upstream.data().fault = fault;
     let title = format!("logins: {name}");
     scene.report(&title, "token", PATIENT, async |id| has_user(&scene.client, id).await).await;
+    Ok(())
+}
+
+async fn valid_token_while_the_login_is_down(scene: &Scene) -> Result<()> {
+    scene.client.user(0).await?;
+    scene.after(Duration::from_mins(51), LoginIsDown).await;
+    assert!(has_user(&scene.client, 1).await);
+    assert_eq!(scene.requests("token"), 2);
+    Ok(())
+}
+
+async fn token_that_is_about_to_expire(scene: &Scene) -> Result<()> {
+    scene.upstream.data().expires_in = Some(20);
+    scene.client.dated_token().await?;
+    scene.client.dated_token().await?;
+    assert_eq!(scene.requests("token"), 2);
     Ok(())
 }
 

@@ -27,6 +27,8 @@ pub enum Fault {
     Busy,
     /// Issues tokens, but answers 401 to all of them.
     RefusesTokens,
+    /// Answers only logins with a 500.
+    LoginIsDown,
 }
 
 #[derive(Clone, Default)]
@@ -77,10 +79,12 @@ impl Upstream {
 
 async fn count_and_misbehave(State(upstream): State<Upstream>, request: Request, next: Next) -> Response {
     let route = request.uri().path().split('/').nth(1).unwrap_or_default().to_owned();
+    let is_login = route == "token";
     *upstream.data().requests.entry(route).or_default() += 1;
     let fault = upstream.data().fault;
     match fault {
-        Fault::Healthy | Fault::RefusesTokens => next.run(request).await,
+        Fault::LoginIsDown if is_login => StatusCode::INTERNAL_SERVER_ERROR.into_response(),
+        Fault::Healthy | Fault::RefusesTokens | Fault::LoginIsDown => next.run(request).await,
         Fault::Silent => std::future::pending().await,
         Fault::Slow => {
             tokio::time::sleep(Duration::from_secs(3)).await;

@@ -70,7 +70,7 @@ impl Leader {
             Some(overrides) => self.describe_with(Some(*overrides)),
             None => self.describe(&value),
         };
-        described.spec.life = Some(found.life);
+        described.spec.life = Some(Box::new(found.life));
 
         // A due value is refreshed by this load if that can go on, or else by a caller that has offered to.
         let has_caller = self.claim.refreshes.is_none();

@@ -37,7 +37,7 @@ pub(crate) struct FoundInTier {
 impl FoundInTier {
     /// Gives the copy in memory the life, the lease and the markers of this value.
     pub(crate) fn limit(self, spec: &mut EntrySpec) {
-        spec.life = Some(self.life);
+        spec.life = Some(Box::new(self.life));
         spec.copy_use = self.copy_use;
         spec.markers = Some(SeenMarkers::new(&self.markers));
     }
