@@ -13,7 +13,7 @@ use syn::{FnArg, Generics, Ident, ItemFn, Pat, PatIdent, ReceiverKind, ReturnTyp
 use super::boxed;
 use super::owner::Owner;
 use crate::diagnostics::{did_you_mean, generated, listed};
-use crate::parsing::fragments::{UnwrappedTypes, is_punct};
+use crate::parsing::fragments::{UnwrappedTypes, called_macro, is_punct};
 use crate::parsing::types::{borrowed, opaque};
 
 #[derive(Debug)]
@@ -177,7 +177,7 @@ impl Signature {
     /// Whether the body calls the function itself. Then the compiler cannot tell whether its future is
     /// `Send`, because the answer depends on itself.
     pub(crate) fn calls_itself(&self) -> bool {
-        calls(self.item.block.to_token_stream(), &self.item.sig.ident)
+        calls(self.item.block.to_token_stream(), &self.item.sig.ident, self.has_receiver(), false)
     }
 
     fn owns_its_receiver(&self) -> bool {
@@ -201,20 +201,26 @@ impl Signature {
     }
 }
 
-/// Whether some tokens call `name`, `self.name` or `Self::name`.
-fn calls(tokens: TokenStream, name: &Ident) -> bool {
+/// Whether some tokens call `name`, `self.name` or `Self::name`. A bare name never calls a method.
+fn calls(tokens: TokenStream, name: &Ident, is_method: bool, is_in_macro: bool) -> bool {
     let is_self =
         |token: &TokenTree| matches!(token, TokenTree::Ident(word) if word == "self" || word == "Self");
     let tokens: Vec<TokenTree> = tokens.into_iter().collect();
     tokens.iter().enumerate().any(|(at, token)| match token {
-        TokenTree::Group(group) => calls(group.stream(), name),
+        TokenTree::Group(group) => {
+            let is_macro = called_macro(&tokens[..at]).is_some();
+            calls(group.stream(), name, is_method, is_in_macro || is_macro)
+        }
         TokenTree::Ident(ident) if ident == name => {
             let is_own = match &tokens[..at] {
                 [.., owner, dot] if is_punct(dot, '.') => is_self(owner),
                 [.., owner, one, two] if is_punct(one, ':') && is_punct(two, ':') => is_self(owner),
-                _ => true,
+                _ => is_in_macro || !is_method,
             };
-            is_own && continues_call(&tokens[at + 1..])
+            // A macro of the program may turn any brackets into a call, but `format!` and its like do not.
+            let may_be_macro_call =
+                is_in_macro && at == 0 && matches!(tokens.get(1), Some(TokenTree::Group(_)));
+            is_own && (continues_call(&tokens[at + 1..]) || may_be_macro_call)
         }
         _ => false,
     })
@@ -308,8 +314,11 @@ mod tests {
             (quote!(Row { find: 1 }), false),
             (quote!(match find {}), false),
             (quote!(find[0]), false),
+            (quote!(format!("{}", find[0])), false),
+            (quote!(at!(find[n - 1])), true),
         ] {
-            assert_eq!(calls(body.clone(), &name), expected, "{body}");
+            assert_eq!(calls(body.clone(), &name, false, false), expected, "{body}");
         }
+        assert!(!calls(quote!(Row { value: find(id) }), &name, true, false), "a free function in a method");
     }
 }

@@ -5,12 +5,14 @@ use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::time::Duration;
 
 use super::{ProblemKind, Problems};
-use crate::base::sync::PlainMutex;
-use crate::base::time::clock::{Tick, nanos};
+use crate::base::sync::{Arc, PlainMutex};
+use crate::base::time::clock::{Clock, Tick, nanos};
 
-/// A function has recovered when a load succeeds that began this long after the last case. Earlier loads
-/// prove nothing: a call that has timed out, for example, goes on to load its value.
+/// A problem is withdrawn after this time without a case, if a load has succeeded since the last one.
 pub(crate) const QUIET: u64 = nanos(Duration::from_mins(3));
+
+/// Cases that are further apart do not add up, if a load has succeeded between them.
+const FORGOTTEN_AFTER: u64 = nanos(Duration::from_hours(1));
 
 impl ProblemKind {
     /// How many cases make a problem. `None` if the kind does not depend on timing, and so stays listed.
@@ -33,7 +35,7 @@ impl ProblemKind {
     }
 }
 
-/// The cases of one kind since the function was last healthy.
+/// The latest cases of one kind.
 #[derive(Debug)]
 struct Incident {
     kind: ProblemKind,
@@ -41,39 +43,47 @@ struct Incident {
     counted_at: Tick,
     /// The time of the last case, even if that was not counted.
     seen_at: Tick,
+    /// The time between the last two cases that were counted.
+    gap: u64,
+    /// A load has succeeded since the last case.
+    has_recovered: bool,
+    /// That of the cache in which the last case has happened.
+    clock: Arc<dyn Clock>,
 }
 
-/// The open incidents of a function, or of the direct calls of a cache.
+/// The incidents of a function, or of the direct calls of a cache.
 #[derive(Debug, Default)]
 pub(crate) struct Incidents {
-    /// Spares a healthy load the lock.
+    /// No load has succeeded since the last case. This spares a healthy load the lock.
     is_any_open: AtomicBool,
-    open: PlainMutex<Vec<Incident>>,
+    all: PlainMutex<Vec<Incident>>,
 }
 
 impl Incidents {
-    /// Records the case of a call that ran from `began` until `now`. From the `needed` case on, it calls
-    /// `list` under the lock, so that a concurrent recovery cannot miss the problem.
+    /// Records the case of a call that `began` then, and ends now. From the `needed` case on, it calls `list`
+    /// under the lock, so that a concurrent withdrawal cannot miss the problem.
     pub(crate) fn record<T>(
         &self,
         (kind, needed): (ProblemKind, u32),
-        (began, now): (Tick, Tick),
+        began: Tick,
+        clock: &Arc<dyn Clock>,
         list: impl FnOnce() -> Option<T>,
     ) -> Option<T> {
-        let mut open = self.open.lock();
+        let now = Tick::of(&**clock);
+        let mut all = self.all.lock();
         self.is_any_open.store(true, Relaxed);
-        let at = open.iter().position(|incident| incident.kind == kind).unwrap_or(open.len());
-        if at == open.len() {
-            open.push(Incident { kind, cases: 0, counted_at: began, seen_at: now });
-        }
-        let incident = &mut open[at];
-        incident.seen_at = now;
-        // One pause delays all running calls, so calls that overlap count once.
-        if began >= incident.counted_at {
-            incident.cases = incident.cases.saturating_add(1);
-            incident.counted_at = now;
-        }
-        if incident.cases >= needed { list() } else { None }
+        let known = all.iter().position(|incident| incident.kind == kind).map(|at| all.swap_remove(at));
+        let (cases, counted_at, gap) = match known {
+            // One pause delays all running calls, so calls that overlap count once.
+            Some(known) if began < known.counted_at => (known.cases, known.counted_at, known.gap),
+            Some(known) if !known.has_recovered || now < known.seen_at.plus(FORGOTTEN_AFTER) => {
+                (known.cases.saturating_add(1), now, now.nanos_since(known.seen_at))
+            }
+            _ => (1, now, 0),
+        };
+        let clock = Arc::clone(clock);
+        all.push(Incident { kind, cases, counted_at, seen_at: now, gap, has_recovered: false, clock });
+        if cases >= needed { list() } else { None }
     }
 
     #[inline]
@@ -81,19 +91,28 @@ impl Incidents {
         self.is_any_open.load(Relaxed)
     }
 
-    /// Ends the incidents that a successful load disproves, and withdraws their problems.
+    /// Records a successful load.
     #[cold]
-    pub(crate) fn recover(&self, load_began: Tick, problems: &Problems) {
-        let mut open = self.open.lock();
-        open.retain(|incident| {
-            // Lost loads matter only while they keep the cache empty.
-            let is_over =
-                incident.kind == ProblemKind::LostLoad || load_began >= incident.seen_at.plus(QUIET);
-            if is_over {
+    pub(crate) fn recover(&self, problems: &Problems) {
+        let mut all = self.all.lock();
+        // Lost loads matter only while they keep the cache empty.
+        all.retain(|incident| incident.kind != ProblemKind::LostLoad);
+        problems.remove_kind(ProblemKind::LostLoad);
+        for incident in all.iter_mut() {
+            incident.has_recovered = true;
+        }
+        self.is_any_open.store(false, Relaxed);
+    }
+
+    /// Withdraws the problems that are over. Call it before they are read: a function with a long time to
+    /// live may not load for hours.
+    pub(crate) fn withdraw(&self, problems: &Problems) {
+        for incident in self.all.lock().iter().filter(|incident| incident.has_recovered) {
+            // A mistake that shows only every ten minutes must stay listed between its cases.
+            let quiet = QUIET.max(incident.gap.min(FORGOTTEN_AFTER) * 2);
+            if Tick::of(&*incident.clock) >= incident.seen_at.plus(quiet) {
                 problems.remove_kind(incident.kind);
             }
-            !is_over
-        });
-        self.is_any_open.store(!open.is_empty(), Relaxed);
+        }
     }
 }

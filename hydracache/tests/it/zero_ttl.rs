@@ -209,7 +209,7 @@ fn a_zero_default_of_the_cache_leaves_only_functions_with_a_ttl_cached() {
 }
 
 #[test]
-fn a_recursion_that_inherits_a_zero_computes_each_state_once_in_each_call() {
+fn a_recursion_that_inherits_a_zero_takes_linear_time_in_each_call() {
     #[cached(skip(rates))]
     fn cost(rates: &Rates, stops: u64) -> u64 {
         if stops < 2 { rates.rate() } else { cost(rates, stops - 1) + cost(rates, stops - 2) }
@@ -221,10 +221,53 @@ fn a_recursion_that_inherits_a_zero_computes_each_state_once_in_each_call() {
     with_rates(|rates| {
         for rate in [1, 2] {
             rates.rate.store(rate, SeqCst);
-            assert_eq!((cost(rates, 20), cost::stats().loads), (10_946 * rate, 21 * rate));
+            assert_eq!(cost(rates, 20), 10_946 * rate);
+            // The three outer levels are no recursion yet, so they may poll.
+            assert!(cost::stats().loads <= 30 * rate, "{:?}", cost::stats());
         }
         assert_eq!((offer(rates), offer::peek()), (21_892, Some(21_892)));
         rates.set(3);
         assert_eq!(offer(rates), 32_838);
+    });
+}
+
+#[test]
+fn a_function_that_polls_itself_sees_a_change() {
+    #[cached(skip(rates))]
+    fn status(rates: &Rates, polls: bool) -> u64 {
+        if polls {
+            status(rates, false);
+            rates.rate.store(2, SeqCst);
+            return status(rates, false);
+        }
+        rates.rate()
+    }
+    with_rates(|rates| {
+        rates.rate.store(1, SeqCst);
+        assert_eq!(status(rates, true), 2);
+    });
+}
+
+#[test]
+fn a_value_with_its_own_ttl_is_not_made_of_a_state_that_expired_before_its_load() {
+    #[cached(skip(rates))]
+    fn level(rates: &Rates, left: u64) -> u64 {
+        match left {
+            0 => rates.rate(),
+            1 => {
+                level(rates, 0);
+                rates.rate.store(2, SeqCst);
+                quote(rates)
+            }
+            _ => level(rates, left - 1),
+        }
+    }
+    #[cached(skip(rates), ttl = "1h")]
+    fn quote(rates: &Rates) -> u64 {
+        level(rates, 0)
+    }
+    with_rates(|rates| {
+        rates.rate.store(1, SeqCst);
+        assert_eq!((level(rates, 8), quote(rates)), (2, 2));
     });
 }

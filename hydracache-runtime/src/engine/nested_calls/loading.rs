@@ -5,6 +5,7 @@ use crate::dependency::{Dependencies, name_prefix};
 use crate::engine::claims::claim::Claim;
 use crate::engine::claims::recursion::Recursions;
 use crate::engine::context::frame::keep_private;
+use crate::engine::new_entry::Inherits;
 use crate::entry::Entry;
 use crate::key::version_of;
 
@@ -111,25 +112,32 @@ impl Claim {
 
     #[inline]
     pub(crate) fn has_kept_value(&self) -> bool {
-        self.as_state().is_some_and(|recursion| recursion.kept(&self.key).is_some())
+        self.recursion().is_some_and(|recursion| recursion.kept(&self.key).is_some())
     }
 
     /// A value that the recursion around the call has loaded, but that was not stored or has expired.
     #[inline]
     pub(crate) fn kept_by_recursion(&self) -> Option<Arc<Entry>> {
-        let recursion = self.as_state()?;
+        let recursion = self.recursion()?;
         let entry = recursion.kept(&self.key)?;
-        // An expired entry that is still stored has missed no invalidation, and its readers track its expiry.
+        // An entry that is still stored has missed no invalidation.
         let stored = self.engine.peek_valid(self.key.as_ref());
         let has_only_expired = stored.is_some_and(|stored| Arc::ptr_eq(&stored, &entry));
         if !has_only_expired {
-            if !self.is_in_recursion() {
-                return None;
-            }
             // The value is recent enough only for this recursion, and so is whatever is made of it.
             keep_private();
+        } else if self.has_later_reader_with_own_ttl(&entry) {
+            return None;
         }
         recursion.outermost_states().reuse.record_hit();
         Some(entry)
+    }
+
+    /// Whether a load around this call began after that of `entry`, and does not inherit its expiry. The
+    /// value of such a load would count as newer than its data.
+    fn has_later_reader_with_own_ttl(&self, entry: &Entry) -> bool {
+        std::iter::successors(self.parent(), |load| load.parent())
+            .take_while(|load| load.id() > entry.reading)
+            .any(|load| load.settings.inherits == Inherits::No)
     }
 }

@@ -80,7 +80,7 @@ impl Room {
 impl Claim {
     /// `None` unless the load is inside another one of its function.
     #[inline]
-    pub(super) fn as_state(&self) -> Option<&Recursions> {
+    fn as_state(&self) -> Option<&Recursions> {
         let recursions = self.recursions.get()?;
         // Raw keys count as one function if they share their first segment, which may be a coincidence.
         let is_sure = self.tags.have_namespace();
@@ -161,7 +161,7 @@ impl Claim {
         if is_too_large {
             return;
         }
-        let Some(recursions) = self.as_state() else { return };
+        let Some(recursions) = self.recursion() else { return };
         let room = self.room();
         let weight = room.weigh(entry, recursions.states());
         let most = self.most_states(recursions.outermost_states()).unwrap_or(usize::MAX);

@@ -143,6 +143,28 @@ fn an_incident_is_listed_when_it_repeats_and_withdrawn_after_healthy_loads() {
 }
 
 #[test]
+fn a_slow_start_is_withdrawn_without_another_load() {
+    simulate(async || {
+        Incident::LongWait.happen(1).await;
+        assert_ne!(problems(), "");
+        sleep(seconds(180)).await;
+        assert_eq!(problems(), "");
+    });
+}
+
+#[test]
+fn a_rare_but_lasting_mistake_stays_listed_beside_healthy_loads() {
+    simulate(async || {
+        serve(1).await;
+        for id in 1..=3 {
+            Incident::HungLoad.happen(id).await;
+            serve(6).await;
+            assert_eq!(problems().contains("stopped before it returns"), id > 1, "after case {id}");
+        }
+    });
+}
+
+#[test]
 fn disconnects_between_healthy_loads_and_postponed_hedges_log_nothing() {
     let logged = warnings(|| {
         simulate(async || {
