@@ -26,10 +26,13 @@ impl ProblemKind {
             | Self::ExpiresWhileLoading
             | Self::OversizedBatch
             | Self::Unverified => Some(if has_ever_loaded() { 2 } else { 1 }),
-            // Their detectors have seen a repetition: a second failure or timeout, or a queue.
-            Self::UnsharedError | Self::KeptFromTierByTimeout | Self::ExtraLoads => Some(1),
-            // One case proves that two releases run, but a deployment ends.
-            Self::TwoBodies | Self::NotDecoded => Some(1),
+            // The detectors of the first three have seen a repetition: a second failure or timeout, or a
+            // queue. For the others, one case proves that two releases run, but a deployment ends.
+            Self::UnsharedError
+            | Self::KeptFromTierByTimeout
+            | Self::ExtraLoads
+            | Self::TwoBodies
+            | Self::NotDecoded => Some(1),
             _ => None,
         }
     }
