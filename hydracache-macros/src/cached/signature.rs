@@ -201,25 +201,30 @@ impl Signature {
     }
 }
 
-/// Whether some tokens call `name`, `self.name` or `Self::name`. A bare name never calls a method.
+/// Whether some tokens call `name`, `self.name` or `Self::name`.
 fn calls(tokens: TokenStream, name: &Ident, is_method: bool, is_in_macro: bool) -> bool {
+    const TAKE_EXPRESSIONS: [&str; 9] =
+        ["assert", "assert_eq", "eprintln", "format", "matches", "println", "vec", "write", "writeln"];
     let is_self =
         |token: &TokenTree| matches!(token, TokenTree::Ident(word) if word == "self" || word == "Self");
     let tokens: Vec<TokenTree> = tokens.into_iter().collect();
     tokens.iter().enumerate().any(|(at, token)| match token {
         TokenTree::Group(group) => {
-            let is_macro = called_macro(&tokens[..at]).is_some();
+            let is_macro = called_macro(&tokens[..at])
+                .is_some_and(|called| !TAKE_EXPRESSIONS.iter().any(|known| called == known));
             calls(group.stream(), name, is_method, is_in_macro || is_macro)
         }
         TokenTree::Ident(ident) if ident == name => {
             let is_own = match &tokens[..at] {
                 [.., owner, dot] if is_punct(dot, '.') => is_self(owner),
                 [.., owner, one, two] if is_punct(one, ':') && is_punct(two, ':') => is_self(owner),
-                _ => is_in_macro || !is_method,
+                // In a method, `Row { value: name(id) }` calls a free function. Elsewhere such a call may
+                // lead back.
+                [.., colon] if is_punct(colon, ':') => !is_method,
+                _ => true,
             };
-            // A macro of the program may turn any brackets into a call, but `format!` and its like do not.
-            let may_be_macro_call =
-                is_in_macro && at == 0 && matches!(tokens.get(1), Some(TokenTree::Group(_)));
+            // A macro of the program may turn any brackets into a call.
+            let may_be_macro_call = is_in_macro && matches!(tokens.get(at + 1), Some(TokenTree::Group(_)));
             is_own && (continues_call(&tokens[at + 1..]) || may_be_macro_call)
         }
         _ => false,
@@ -315,7 +320,7 @@ mod tests {
             (quote!(match find {}), false),
             (quote!(find[0]), false),
             (quote!(format!("{}", find[0])), false),
-            (quote!(at!(find[n - 1])), true),
+            (quote!(at!(1, find[n - 1])), true),
         ] {
             assert_eq!(calls(body.clone(), &name, false, false), expected, "{body}");
         }

@@ -46,7 +46,7 @@ struct Incident {
     counted_at: Tick,
     /// The time of the last case, even if that was not counted.
     seen_at: Tick,
-    /// The time between the last two cases that were counted.
+    /// The longest time between two cases that were counted.
     gap: u64,
     /// A load has succeeded since the last case.
     has_recovered: bool,
@@ -80,7 +80,7 @@ impl Incidents {
             // One pause delays all running calls, so calls that overlap count once.
             Some(known) if began < known.counted_at => (known.cases, known.counted_at, known.gap),
             Some(known) if !known.has_recovered || now < known.seen_at.plus(FORGOTTEN_AFTER) => {
-                (known.cases.saturating_add(1), now, now.nanos_since(known.seen_at))
+                (known.cases.saturating_add(1), now, known.gap.max(now.nanos_since(known.seen_at)))
             }
             _ => (1, now, 0),
         };

@@ -257,6 +257,7 @@ fn a_value_with_its_own_ttl_is_not_made_of_a_state_that_expired_before_its_load(
             1 => {
                 level(rates, 0);
                 rates.rate.store(2, SeqCst);
+                assert_eq!((by_closure(rates), failing(rates)), (2, Err(2)));
                 quote(rates)
             }
             _ => level(rates, left - 1),
@@ -265,6 +266,14 @@ fn a_value_with_its_own_ttl_is_not_made_of_a_state_that_expired_before_its_load(
     #[cached(skip(rates), ttl = "1h")]
     fn quote(rates: &Rates) -> u64 {
         level(rates, 0)
+    }
+    #[cached(skip(rates), ttl = |_| Duration::from_secs(3_600))]
+    fn by_closure(rates: &Rates) -> u64 {
+        level(rates, 0)
+    }
+    #[cached(skip(rates), errors = "1m")]
+    fn failing(rates: &Rates) -> Result<u64, u64> {
+        Err(level(rates, 0))
     }
     with_rates(|rates| {
         rates.rate.store(1, SeqCst);

@@ -5,7 +5,6 @@ use crate::dependency::{Dependencies, name_prefix};
 use crate::engine::claims::claim::Claim;
 use crate::engine::claims::recursion::Recursions;
 use crate::engine::context::frame::keep_private;
-use crate::engine::new_entry::Inherits;
 use crate::entry::Entry;
 use crate::key::version_of;
 
@@ -133,11 +132,11 @@ impl Claim {
         Some(entry)
     }
 
-    /// Whether a load around this call began after that of `entry`, and does not inherit its expiry. The
+    /// Whether a load around this call began after that of `entry`, and may not inherit its expiry. The
     /// value of such a load would count as newer than its data.
     fn has_later_reader_with_own_ttl(&self, entry: &Entry) -> bool {
         std::iter::successors(self.parent(), |load| load.parent())
             .take_while(|load| load.id() > entry.reading)
-            .any(|load| load.settings.inherits == Inherits::No)
+            .any(|load| !load.settings.surely_inherits())
     }
 }

@@ -188,8 +188,11 @@ mod models {
                 let intent =
                     engine.open_intent(cache.ops().owned_key("key").expect("the key is valid"), None);
                 source.store(1, SeqCst);
-                let entry =
-                    cache.ops().outcome(&intent, 1_u64, &ValueFormat::write_only(), (&options, None)).ok();
+                let entry = cache
+                    .ops()
+                    .outcome(&intent, 1_u64, &ValueFormat::write_only(), (&options, None))
+                    .ok()
+                    .flatten();
                 let own = (&*cache.engine, &CacheInvalidation::Tag("row".to_owned()), Initiator::Caller);
                 write_with_values(&[own], vec![WrittenValue { engine, intent, entry, in_tier: None }]).fire();
                 second.join().expect("the writer does not panic");

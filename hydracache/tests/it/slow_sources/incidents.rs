@@ -165,6 +165,29 @@ fn a_rare_but_lasting_mistake_stays_listed_beside_healthy_loads() {
 }
 
 #[test]
+fn one_case_does_not_bring_back_a_problem_that_nobody_has_read() {
+    simulate(async || {
+        serve(1).await;
+        Incident::HungLoad.happen(1).await;
+        Incident::HungLoad.happen(2).await;
+        serve(1).await;
+        sleep(seconds(7_200)).await;
+        Incident::HungLoad.happen(3).await;
+        assert_eq!(problems(), "");
+    });
+}
+
+#[test]
+fn loads_that_are_all_too_slow_stay_listed() {
+    simulate(async || {
+        Incident::SlowerThanTheTtl.happen(1).await;
+        Incident::SlowerThanTheTtl.happen(2).await;
+        sleep(seconds(600)).await;
+        assert!(problems().contains("longer than the time to live"));
+    });
+}
+
+#[test]
 fn disconnects_between_healthy_loads_and_postponed_hedges_log_nothing() {
     let logged = warnings(|| {
         simulate(async || {
