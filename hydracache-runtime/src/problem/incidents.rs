@@ -94,17 +94,19 @@ impl Incidents {
         self.is_any_open.load(Relaxed)
     }
 
-    /// Records a successful load.
+    /// Records a successful load that `began` then.
     #[cold]
-    pub(crate) fn recover(&self, problems: &Problems) {
+    pub(crate) fn recover(&self, began: Tick, problems: &Problems) {
         let mut all = self.all.lock();
         // Lost loads matter only while they keep the cache empty.
         all.retain(|incident| incident.kind != ProblemKind::LostLoad);
         problems.remove_kind(ProblemKind::LostLoad);
         for incident in all.iter_mut() {
-            incident.has_recovered = true;
+            // The value of the load that has reported this stays out of the tier, for as long as it lives.
+            let lasts = incident.kind == ProblemKind::KeptFromTierByTimeout && began <= incident.seen_at;
+            incident.has_recovered |= !lasts;
         }
-        self.is_any_open.store(false, Relaxed);
+        self.is_any_open.store(all.iter().any(|incident| !incident.has_recovered), Relaxed);
     }
 
     /// Withdraws the problems that are over. Call it before they are read: a function with a long time to

@@ -9,7 +9,7 @@ use crate::support::{plain, ready, seconds, timed};
 over_all_stores! {
     soak:
     a_load_that_takes_longer_than_the_time_to_live_is_counted,
-    the_first_slow_load_of_each_namespace_is_logged,
+    repeated_slow_loads_are_logged_once_for_each_namespace,
 }
 
 async fn a_load_that_takes_longer_than_the_time_to_live_is_counted(eviction: Eviction) {
@@ -26,7 +26,7 @@ async fn a_load_that_takes_longer_than_the_time_to_live_is_counted(eviction: Evi
     }
 }
 
-async fn the_first_slow_load_of_each_namespace_is_logged(eviction: Eviction) {
+async fn repeated_slow_loads_are_logged_once_for_each_namespace(eviction: Eviction) {
     let (cache, clock) = timed(eviction);
     let (log, _collecting) = Log::of_this_thread();
     let logged = || log.count(&["WARN "]);
@@ -40,8 +40,9 @@ async fn the_first_slow_load_of_each_namespace_is_logged(eviction: Eviction) {
     };
     let (users, orders) = (cache.typed("users"), cache.typed("orders"));
     load(&users, "1");
-    assert_eq!(logged(), 1);
+    assert_eq!(logged(), 0, "one may be chance");
     load(&users, "1");
+    assert_eq!(logged(), 1);
     load(&users, "2");
     assert_eq!(logged(), 1, "once for each namespace");
     load(&orders, "1");

@@ -179,7 +179,8 @@ mod kit {
     use std::task::Waker;
     use std::time::Duration;
 
-    use hydracache::{Alarm, Clock, HydraCache};
+    use hydracache::HydraCache;
+    use hydracache::clock::{Alarm, Clock};
     use tokio::runtime::Handle;
     use tokio::sync::watch;
     use tokio::time::Instant;

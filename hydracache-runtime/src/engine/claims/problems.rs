@@ -25,7 +25,7 @@ impl Claim {
     pub(crate) fn record_health(&self) {
         let counters = self.counters.as_ref().unwrap_or(&self.engine.tally.direct);
         if counters.incidents.is_any_open() {
-            counters.incidents.recover(&counters.recorded_profile().problems);
+            counters.incidents.recover(self.read_stamp.at, &counters.recorded_profile().problems);
         }
     }
 }
