@@ -136,12 +136,12 @@ cured_by_options! {
         fn call(ids: &[u64]) -> Result<HashMap<u64, u64>, u8> { if ids.len() > 2 { Err(1) } else { Ok(rows(ids)) } }
         async |round| join_all((0..4).map(|id| call::one(4 * round + id))).await;
     waits_for_its_waiter in local(), (skip(worker)) => (skip(worker), single_flight = false)
-        fn call(worker: Option<tokio::sync::oneshot::Receiver<u8>>) -> u8 {
+        fn call(_round: u64, worker: Option<tokio::sync::oneshot::Receiver<u8>>) -> u8 {
             if let Some(worker) = worker { worker.await.unwrap() } else { 1 }
         }
-        async |_| {
+        async |round| {
             let (done, worker) = tokio::sync::oneshot::channel();
-            tokio::join!(call(Some(worker)), async { done.send(call(None).await) }, pass(40))
+            tokio::join!(call(round, Some(worker)), async { done.send(call(round, None).await) }, pass(40))
         };
     error_without_a_copy in local(), () => (share_error = copy_error)
         fn call() -> io::Result<u8> { refuse().await }
