@@ -12,6 +12,11 @@ use crate::support::runtime_over;
 
 const HOUR: i64 = 3600;
 
+/// `Utc::now` needs a feature of chrono that plain `cargo test` lacks.
+fn now() -> DateTime<Utc> {
+    SystemTime::now().into()
+}
+
 #[derive(Debug, Clone, Copy, PartialEq)]
 struct Token {
     /// Differs for each login.
@@ -22,12 +27,12 @@ struct Token {
 /// A token that has this many seconds `left`.
 fn login(left: i64) -> Token {
     static LOGINS: AtomicU64 = AtomicU64::new(0);
-    Token { number: LOGINS.fetch_add(1, SeqCst), expires_at: Utc::now() + TimeDelta::seconds(left) }
+    Token { number: LOGINS.fetch_add(1, SeqCst), expires_at: now() + TimeDelta::seconds(left) }
 }
 
 impl Token {
     fn instant(&self) -> Instant {
-        Instant::now() + (self.expires_at - Utc::now()).to_std().unwrap_or_default()
+        Instant::now() + (self.expires_at - now()).to_std().unwrap_or_default()
     }
 }
 
@@ -86,7 +91,7 @@ deadlines! {
     an_instant_of_tokio: |token| tokio::time::Instant::from_std(token.instant()),
     an_optional_timestamp: |token| Some(Timestamp(token.expires_at.into())),
     #[cfg(feature = "chrono")]
-    a_signed_duration: |token| token.expires_at - Utc::now(),
+    a_signed_duration: |token| token.expires_at - now(),
 }
 
 #[cached(ttl = |token| token.expires_at, when = id != 0)]
@@ -179,7 +184,7 @@ fn a_missing_or_very_distant_deadline_keeps_the_value() {
 
 #[test]
 fn a_negative_duration_that_was_cast_to_u64_stores_nothing() {
-    #[cached(ttl = |token| Duration::from_secs((token.expires_at - Utc::now()).num_seconds().cast_unsigned()))]
+    #[cached(ttl = |token| Duration::from_secs((token.expires_at - now()).num_seconds().cast_unsigned()))]
     fn wrapped(left: i64) -> Token {
         login(left)
     }
