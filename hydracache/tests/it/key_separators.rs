@@ -199,3 +199,13 @@ fn a_template_in_the_tuple_of_a_receiver_tells_instances_apart() {
     let place = |(region, zone)| Tenant { id: 1, region, zone }.place();
     isolated_sync(|| assert_eq!([ADMIN, GUEST].map(place), [ADMIN, GUEST]));
 }
+
+#[test]
+fn no_value_imitates_the_digest_of_a_long_key() {
+    #[cached(name = "separators.like", key = "{table}:%{text}")]
+    fn like(table: &str, text: &str) -> usize {
+        table.len() + text.len()
+    }
+
+    isolated_sync(|| assert_eq!(like::key("a", "sha256=00").as_str(), "separators.like@0:a:%:sha256=00"));
+}

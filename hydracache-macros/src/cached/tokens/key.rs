@@ -104,11 +104,21 @@ fn with_separators(mut rest: &[Part]) -> Vec<Part> {
             [Part::Segment(value, span), Part::Raw(text), Part::Segment(..), ..] if !text.contains(':') => {
                 (separated(value, text, *span), 2)
             }
+            [Part::Raw(text), Part::Segment(..), ..] if may_begin_digest(text) => {
+                (Part::Raw(format!("{text}:")), 1)
+            }
             [part, ..] => (part.clone(), 1),
         };
         parts.push(part);
         rest = &rest[taken..];
     }
+}
+
+/// Whether a value after this text could complete it to `:%sha256=..`, which ends the stored form of a long
+/// key.
+fn may_begin_digest(text: &str) -> bool {
+    let last_segment = text.rsplit(':').next().unwrap_or_default();
+    !last_segment.is_empty() && "%sha256=".starts_with(last_segment)
 }
 
 fn separated(value: &TokenStream, separator: &str, span: Span) -> Part {
