@@ -118,7 +118,7 @@ fn with_separators(mut rest: &[Part]) -> Vec<Part> {
 /// key.
 fn may_begin_digest(text: &str) -> bool {
     let last_segment = text.rsplit(':').next().unwrap_or_default();
-    !last_segment.is_empty() && "%sha256=".starts_with(last_segment)
+    !last_segment.is_empty() && ("%sha256=".starts_with(last_segment) || last_segment.starts_with("%sha256="))
 }
 
 fn separated(value: &TokenStream, separator: &str, span: Span) -> Part {
