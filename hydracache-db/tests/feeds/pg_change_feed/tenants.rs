@@ -33,7 +33,8 @@ async fn the_migration_of_each_tenant_is_noticed() {
         assert_eq!(service.name(1).await.as_deref(), Some("Ada"));
         service.write("alter table users alter name type text using upper(name)").await;
         assert_eq!(service.name(1).await.as_deref(), Some("ADA"));
-        assert_eq!(service.feed.status().limitation, None);
+        // A limitation may be there: the feed soon finds out that this server does not notify.
+        assert!(!service.lacks_triggers());
     }
 }
 
