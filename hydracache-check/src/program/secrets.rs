@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::{Program, column_tag};
 use crate::model::bindings::{Id, Value};
 use crate::model::effects::Use;
-use crate::source::{FunctionId, KEEP_TEXT};
+use crate::source::{FunctionId, KEEP_TEXT, Searchable};
 
 const CHANGE_CASE: [&str; 4] = ["to_ascii_lowercase", "to_ascii_uppercase", "to_lowercase", "to_uppercase"];
 
@@ -48,19 +48,18 @@ impl Program<'_> {
     /// Whether the key's hidden argument selects a row that refers to this table, as a session does to its
     /// user. The secret is then in that row, and the user's id is not one.
     fn has_child_by_key(&self, read: FunctionId, key: &str, parent: &Use) -> bool {
-        let is_shown_or_called =
-            |name: &&str| key.contains(&format!("{{{name}}}")) || key.contains(&format!("{name}("));
-        let in_calls = key.split('{').filter_map(|part| Some(part.split_once('(')?.1));
-        let hidden: BTreeSet<_> = in_calls.flat_map(words).filter(|name| !is_shown_or_called(name)).collect();
         // Of two hidden arguments, the other one may be the parent's key.
-        let is_hidden = |name: &str| hidden.len() == 1 && hidden.contains(name);
+        let [hidden] = &self.hidden_arguments(read, key)[..] else { return false };
+        let is_hidden = |path: &str| is_within(path, hidden);
         self.reads[&read].uses.iter().filter(|child| child.table != parent.table).any(|child| {
             let Some(table) = self.schema.tables.get(&child.table) else { return false };
             let gets_secret = |column: &String| {
                 let values = child.bindings.get(column).and_then(|binding| self.values_in(read, binding));
-                values
-                    .is_some_and(|all| all.iter().any(|value| value.path.iter().all(|step| is_hidden(step))))
-                    || child.refused.get(column).is_some_and(|code| words(code).any(is_hidden))
+                values.is_some_and(|all| all.iter().any(|value| is_hidden(&value.path.join("."))))
+                    || child
+                        .refused
+                        .get(column)
+                        .is_some_and(|code| paths(&without_readable_methods(code)).any(is_hidden))
             };
             let to_parent = table.references.iter().filter(|own| own.parent == parent.table);
             let links: Vec<_> = to_parent.flat_map(|own| &own.columns).collect();
@@ -71,6 +70,22 @@ impl Program<'_> {
                     .iter()
                     .any(|own| gets_secret(own) && table.is_unique(own, &child.selectors))
         })
+    }
+
+    /// The arguments and their fields that the key is computed from, but does not show.
+    fn hidden_arguments<'k>(&self, read: FunctionId, key: &'k str) -> Vec<&'k str> {
+        let names: Vec<_> =
+            self.source.functions[read].inputs().flat_map(Searchable::declared_variables).collect();
+        let is_shown =
+            |path: &str| paths(key).any(|own| is_within(path, own) && key.contains(&format!("{{{own}}}")));
+        let hidden_in = |names: &[String]| -> BTreeSet<_> {
+            paths(key)
+                .filter(|path| names.iter().any(|name| is_within(path, name)) && !is_shown(path))
+                .collect()
+        };
+        let hidden = hidden_in(&names);
+        // Beside an argument, the receiver supplies a setting, as in `hmac(&self.pepper, token)`.
+        if hidden.is_empty() { hidden_in(&["self".to_owned()]) } else { hidden }.into_iter().collect()
     }
 }
 
@@ -107,6 +122,16 @@ fn is_in_word(letter: char) -> bool {
     letter.is_alphanumeric() || letter == '_'
 }
 
-fn words(code: &str) -> impl Iterator<Item = &str> {
-    code.split(|letter| !is_in_word(letter)).filter(|word| !word.is_empty())
+/// The variables in code, with their fields: `salt` and `login.token` for `hmac(salt,login.token.expose())`.
+fn paths(code: &str) -> impl Iterator<Item = &str> {
+    let is_in_path = |letter: char| is_in_word(letter) || letter == '.';
+    code.split_inclusive(move |letter| !is_in_path(letter)).filter_map(move |part| {
+        let path = part.trim_end_matches(|letter| !is_in_path(letter));
+        if part.ends_with('(') { Some(path.rsplit_once('.')?.0) } else { Some(path) }
+    })
+}
+
+/// Whether `path` is `outer` or one of its fields.
+fn is_within(path: &str, outer: &str) -> bool {
+    path.strip_prefix(outer).is_some_and(|rest| rest.is_empty() || rest.starts_with('.'))
 }

@@ -4,6 +4,7 @@ use crate::editing::Checkout;
 use crate::project::{assert_cases, assert_contains, listed, program};
 
 const TOKENS: &str = include_str!("programs/tokens.rs");
+const VISITS: &str = include_str!("programs/visits.rs");
 const MANIFEST: &str = "[package]\nname = \"app\"\n[dependencies]\nhydracache = { features = [\"uuid\"] }";
 
 fn edited(edits: &str) -> Checkout {
@@ -74,6 +75,31 @@ fn the_user_of_a_session_is_no_secret() {
         let copy = Checkout::of("tokens", &text, &[]);
         copy.fix().unwrap_err();
         if copy.linked_text().contains("members.id:{id}") { "members.id" } else { "" }.to_owned()
+    });
+}
+
+#[test]
+fn the_user_is_no_secret_if_the_key_hides_only_the_token() {
+    let cases = [
+        ("by_path token", "guests.id"),
+        ("with_constant hmac(PEPPER,token)", "guests.id"),
+        ("by_method token.len()", "guests.id"),
+        ("with_text token", "guests.id"),
+        ("with_shown_argument token", "guests.id"),
+        ("by_field &call.token", "guests.id"),
+        ("with_setting token", "guests.id"),
+        // The other argument may be the guest's id.
+        ("by_two_arguments token", ""),
+        ("by_two_fields &call.token", ""),
+    ];
+    assert_cases(&cases, |case| {
+        let (read, bound) = case.split_once(' ').expect("a read and its parameter");
+        let query = format!(
+            "query_as(\"select token, guest from visits where token = ?\").bind({bound}).fetch_one().map(|row| name_of(&row.1))"
+        );
+        let copy = Checkout::of("visits", &VISITS.replace(&format!("body(\"{read}\")"), &query), &[]);
+        copy.fix().unwrap_err();
+        if copy.linked_text().contains("guests.id:{id}") { "guests.id" } else { "" }.to_owned()
     });
 }
 

@@ -33,6 +33,7 @@ pub(crate) mod sqlx;
 mod timetable;
 mod tokens;
 mod untagged;
+mod visits;
 mod worker;
 
 /// Stands for a database driver.

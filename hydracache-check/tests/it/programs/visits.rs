@@ -1,0 +1,90 @@
+//! Reads that hash a token for their keys, each in another way. A test gives one of them its query.
+
+#![allow(unused_variables, reason = "only the keys use the arguments")]
+
+use hydracache::cached;
+
+use super::sqlx::{query, query_as};
+
+const SCHEMA: &str = "create table guests (id text primary key, name text);
+    create table visits (token text primary key, guest text references guests)";
+
+const PEPPER: &str = "pepper";
+
+struct Call {
+    token: String,
+    guest: String,
+}
+
+#[cached(key = std::convert::identity(self::hmac("", token)))]
+fn by_path(token: &str) -> Result<(), ()> {
+    body("by_path")
+}
+
+#[cached(key = hmac(PEPPER, token))]
+fn with_constant(token: &str) -> Result<(), ()> {
+    body("with_constant")
+}
+
+#[cached(key = token.len())]
+fn by_method(token: &str) -> Result<(), ()> {
+    body("by_method")
+}
+
+#[cached(key = (hmac("", token), "v2"))]
+fn with_text(token: &str) -> Result<(), ()> {
+    body("with_text")
+}
+
+#[cached(key = (site, hmac(site, token)))]
+fn with_shown_argument(site: &str, token: &str) -> Result<(), ()> {
+    body("with_shown_argument")
+}
+
+#[cached(key = hmac("", &call.token))]
+fn by_field(call: &Call) -> Result<(), ()> {
+    body("by_field")
+}
+
+#[cached(key = (guest.len(), hmac("", token)))]
+fn by_two_arguments(guest: &str, token: &str) -> Result<(), ()> {
+    body("by_two_arguments")
+}
+
+#[cached(key = hmac(&call.guest, &call.token))]
+fn by_two_fields(call: &Call) -> Result<(), ()> {
+    body("by_two_fields")
+}
+
+struct Gate {
+    pepper: String,
+}
+
+impl Gate {
+    #[cached(key = hmac(&self.pepper, token))]
+    fn with_setting(&self, token: &str) -> Result<(), ()> {
+        body("with_setting")
+    }
+}
+
+#[cached]
+fn guest(id: &str) -> Result<(String,), ()> {
+    name_of(id)
+}
+
+fn name_of(id: &str) -> Result<(String,), ()> {
+    query_as("select name from guests where id = ?").bind(id).fetch_one()
+}
+
+fn rename(id: &str) {
+    query("update guests set name = 'a' where id = ?").bind(id).execute();
+}
+
+fn body(read: &str) -> Result<(), ()> {
+    if read.is_empty() { Err(()) } else { Ok(()) }
+}
+
+/// Stands for HMAC-SHA-256.
+fn hmac(pepper: &str, token: &str) -> usize {
+    pepper.len() + token.len()
+}
