@@ -249,6 +249,54 @@ fn a_function_that_polls_itself_sees_a_change() {
 }
 
 #[test]
+fn a_poll_deep_in_a_recursion_sees_a_change() {
+    #[derive(Clone, Copy, hydracache::KeySegment)]
+    enum Step {
+        Descend(u8),
+        Attempt(u8),
+        Read,
+    }
+    #[cached(skip(rates))]
+    fn status(rates: &Rates, has_attempts: bool, step: Step) -> u64 {
+        match step {
+            Step::Read => rates.rate(),
+            Step::Attempt(_) => status(rates, has_attempts, Step::Read),
+            Step::Descend(0) => {
+                let poll = |attempt| {
+                    rates.clock.advance(2 * SECOND);
+                    rates.rate.store(u64::from(attempt), SeqCst);
+                    let next = if has_attempts { Step::Attempt(attempt) } else { Step::Read };
+                    status(rates, has_attempts, next)
+                };
+                (1..=100).map(poll).sum()
+            }
+            Step::Descend(left) => status(rates, has_attempts, Step::Descend(left - 1)),
+        }
+    }
+    for has_attempts in [false, true] {
+        with_rates(|rates| assert_eq!(status(rates, has_attempts, Step::Descend(8)), 5_050));
+    }
+}
+
+#[test]
+fn a_table_over_a_slow_zero_takes_few_loads_for_each_cell() {
+    #[cached(skip(rates))]
+    fn paths(rates: &Rates, row: u8, column: u8) -> u64 {
+        // Each cell does slow work of its own, so the row above is long expired.
+        rates.clock.advance(SECOND);
+        if row == 0 || column == 0 {
+            return rates.rate();
+        }
+        paths(rates, row - 1, column) + paths(rates, row, column - 1)
+    }
+    with_rates(|rates| {
+        rates.rate.store(1, SeqCst);
+        assert_eq!(paths(rates, 20, 20), 137_846_528_820);
+        assert!(paths::stats().loads < 2 * 21 * 21, "{:?}", paths::stats());
+    });
+}
+
+#[test]
 fn a_value_with_its_own_ttl_is_not_made_of_a_state_that_expired_before_its_load() {
     #[cached(skip(rates))]
     fn level(rates: &Rates, left: u64) -> u64 {

@@ -6,12 +6,21 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
 use foldhash::HashSet;
 
 use crate::base::sync::{Arc, PlainMutex};
+use crate::base::time::clock::Tick;
 use crate::dependency::Dependencies;
 use crate::entry::Entry;
 use crate::key::tag::TagVersion;
 use crate::memory::Pins;
 
-pub(in crate::engine) type Recursions = crate::dependency::Recursions<Arc<Entry>, States>;
+pub(in crate::engine) type Recursions = crate::dependency::Recursions<KeptState, States>;
+
+/// A state that no look-up will find.
+#[derive(Clone)]
+pub(in crate::engine) struct KeptState {
+    pub(in crate::engine) entry: Arc<Entry>,
+    /// The end of its load, if it had expired by then.
+    pub(in crate::engine) arrived_expired: Option<Tick>,
+}
 
 /// What the loads of one function in one recursion share.
 #[derive(Default)]
@@ -21,6 +30,8 @@ pub(in crate::engine) struct States {
     pub(in crate::engine) weight: AtomicU64,
     /// The bytes of the last value that was measured.
     pub(in crate::engine) value_bytes: AtomicU64,
+    /// The nanoseconds of the longest load whose value had expired at its end.
+    pub(in crate::engine) longest_load: AtomicU64,
     pub(in crate::engine) reuse: Reuse,
     pub(in crate::engine) pins: PlainMutex<Option<Pins>>,
     /// The recursion has ended. Its loads that have lost their caller may go on, but pin nothing.

@@ -1,9 +1,11 @@
 //! The loads of nested calls: what their loaders read, and what the loader around them learns of that.
 
+use std::sync::atomic::Ordering::Relaxed;
+
 use crate::base::sync::Arc;
 use crate::dependency::{Dependencies, name_prefix};
 use crate::engine::claims::claim::Claim;
-use crate::engine::claims::recursion::Recursions;
+use crate::engine::claims::recursion::{KeptState, Recursions};
 use crate::engine::context::frame::keep_private;
 use crate::entry::Entry;
 use crate::key::version_of;
@@ -118,7 +120,13 @@ impl Claim {
     #[inline]
     pub(crate) fn kept_by_recursion(&self) -> Option<Arc<Entry>> {
         let recursion = self.recursion()?;
-        let entry = recursion.kept(&self.key)?;
+        let KeptState { entry, arrived_expired } = recursion.kept(&self.key)?;
+        // The states of one load last until it ends, so it takes no exponential time. A function that polls
+        // itself waits longer than its loads take, and so gets a new value.
+        let longest_load = recursion.outermost_states().longest_load.load(Relaxed);
+        if arrived_expired.is_some_and(|at| self.engine.now() > at.plus(longest_load)) {
+            return None;
+        }
         // An entry that is still stored has missed no invalidation.
         let stored = self.engine.peek_valid(self.key.as_ref());
         let has_only_expired = stored.is_some_and(|stored| Arc::ptr_eq(&stored, &entry));

@@ -8,9 +8,10 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::atomic::Ordering::Relaxed;
 
 use crate::base::sync::Arc;
+use crate::base::time::clock::Tick;
 use crate::dependency::{Dependencies, Kind, has_prefix, name_prefix};
 use crate::engine::claims::claim::Claim;
-use crate::engine::claims::recursion::{Recursions, States};
+use crate::engine::claims::recursion::{KeptState, Recursions, States};
 use crate::engine::{Engine, untracked_sync};
 use crate::entry::{Depth, Entry};
 use crate::key::tag::TagVersion;
@@ -155,6 +156,17 @@ impl Claim {
 
     /// Lets the recursion around this load, if there is one, keep an entry that no look-up will find.
     pub(crate) fn keep_for_recursion(&self, entry: &Arc<Entry>) {
+        self.keep_state(entry, None);
+    }
+
+    /// The same for an entry that has expired before its load has ended, which is `now`.
+    pub(crate) fn keep_expired_for_recursion(&self, entry: &Arc<Entry>, now: Tick) {
+        let Some(recursions) = self.recursion() else { return };
+        recursions.outermost_states().longest_load.fetch_max(now.nanos_since(self.read_stamp.at), Relaxed);
+        self.keep_state(entry, Some(now));
+    }
+
+    fn keep_state(&self, entry: &Arc<Entry>, arrived_expired: Option<Tick>) {
         // An entry that can be weighed has the weight 0 only if the cache has refused it for its size.
         let is_too_large =
             entry.weight() == 0 && (self.settings.weight.is_some() || entry.stored.has_weight());
@@ -165,7 +177,8 @@ impl Claim {
         let room = self.room();
         let weight = room.weigh(entry, recursions.states());
         let most = self.most_states(recursions.outermost_states()).unwrap_or(usize::MAX);
-        recursions.keep(&self.key, Arc::clone(entry), weight, (room.spare(), most));
+        let state = KeptState { entry: Arc::clone(entry), arrived_expired };
+        recursions.keep(&self.key, state, weight, (room.spare(), most));
     }
 
     /// Unpins the states, if this is the outermost load. Call it without a lock, because it may drop values.
