@@ -6,6 +6,7 @@
 use tracing::Span;
 use tracing::level_filters::LevelFilter;
 
+use crate::base::rare::Rare;
 use crate::base::sync::Arc;
 use crate::base::sync::stack::grow_stack;
 use crate::engine::interfaces::loader::Cancel;
@@ -14,14 +15,15 @@ use crate::engine::{Claim, Frame};
 /// Everything around one run of a loader.
 pub(crate) struct LoaderFrame {
     frame: Frame,
-    span: Span,
+    /// Only if a subscriber wants it.
+    span: Rare<Span>,
 }
 
 impl LoaderFrame {
     /// For a loader without a claim, and so without a span.
     #[inline]
     pub(crate) fn new(frame: Frame) -> Self {
-        Self { frame, span: Span::none() }
+        Self { frame, span: Rare::NONE }
     }
 
     /// For a call that bypasses the cache. The lag of the loader around it says nothing about its key.
@@ -44,26 +46,33 @@ impl LoaderFrame {
     /// Opens the span of a load. It costs nothing unless a subscriber wants it.
     #[inline]
     pub(super) fn open_span(&mut self, claim: &Claim) {
-        // With the feature `log` of tracing, which sqlx enables, even a disabled span has a cost.
-        if LevelFilter::current() < LevelFilter::INFO {
-            return;
+        // With the feature `log` of tracing, even a disabled span has a cost.
+        if LevelFilter::current() >= LevelFilter::INFO {
+            self.ask_for_span(claim);
         }
-        self.span = tracing::info_span!(
+    }
+
+    #[inline(never)]
+    fn ask_for_span(&mut self, claim: &Claim) {
+        let span = tracing::info_span!(
             "cache.load",
             cache.name = claim.engine.config().name,
             cache.namespace = claim.tags.namespace_name(),
             otel.status_code = tracing::field::Empty,
         );
+        if !span.is_disabled() {
+            *self.span = Some(Box::new(span));
+        }
     }
 
-    pub(super) fn span(&self) -> &Span {
-        &self.span
+    pub(super) fn span(&self) -> Option<&Span> {
+        self.span.as_deref()
     }
 
     /// Runs one part of a loader: in the span, in the frame, and on more stack if little is left.
     #[inline]
     pub(crate) fn call<R>(&mut self, loader: impl FnOnce() -> R) -> R {
-        let _in_span = if self.span.is_none() { None } else { Some(self.span.enter()) };
+        let _in_span = self.span.as_deref().map(Span::enter);
         let _in_frame = self.frame.entered();
         grow_stack(loader)
     }
