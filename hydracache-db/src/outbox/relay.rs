@@ -1,6 +1,6 @@
 //! Publishes outbox rows on the invalidation bus.
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use ::sqlx::Pool;
 use hydracache_runtime::{ErrorKind, HydraCache, WriteReceipt};
@@ -136,6 +136,7 @@ impl<DB: OutboxDatabase> OutboxRelay<DB> {
             }
         }
         self.publish(&rows, &mut relayed).await?;
+        self.flushes.withdraw(Instant::now(), self.targets.caches());
         self.store(&reader).await?;
         relayed.trimmed = trim_published(&self.pool, self.keep).await?;
         #[allow(deprecated, reason = "the former name has the same value")]

@@ -19,10 +19,11 @@ const WINDOW: Duration = Duration::from_secs(3600);
 #[derive(Debug, Default)]
 pub(super) struct TableFlushes(Mutex<HashMap<Flush, Window>>);
 
-#[derive(Debug)]
+#[derive(Debug, Clone, Copy)]
 struct Window {
     start: Instant,
     flushes: u32,
+    last_flush: Instant,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
@@ -64,10 +65,28 @@ impl TableFlushes {
     /// Returns the number of such flushes in the current window.
     fn add(&self, flush: &Flush, now: Instant) -> u32 {
         let mut windows = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        windows.retain(|_, window| now.duration_since(window.start) < WINDOW);
-        let window = windows.entry(flush.clone()).or_insert(Window { start: now, flushes: 0 });
+        let empty = Window { start: now, flushes: 0, last_flush: now };
+        let window = windows.entry(flush.clone()).or_insert(empty);
+        if now.duration_since(window.start) >= WINDOW {
+            *window = empty;
+        }
+        window.last_flush = now;
         window.flushes += 1;
         window.flushes
+    }
+
+    /// Withdraws the problem of each table that has had no flush for a whole window, as after a migration.
+    pub(super) fn withdraw(&self, now: Instant, caches: &[HydraCache]) {
+        let mut windows = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let quiet: Vec<_> =
+            windows.extract_if(|_, window| now.duration_since(window.last_flush) >= WINDOW).collect();
+        for (Flush { table, .. }, _) in quiet {
+            if windows.keys().all(|recent| recent.table != table) {
+                for problems in caches.iter().map(problems_of) {
+                    problems.remove(ProblemKind::FeedFlushes, &table);
+                }
+            }
+        }
     }
 }
 
@@ -140,5 +159,21 @@ mod tests {
         assert_eq!(flushes.add(&posts, start), 1);
         assert_eq!(flushes.add(&users, start + WINDOW / 2), 2);
         assert_eq!(flushes.add(&users, start + WINDOW), 1);
+    }
+
+    #[test]
+    fn the_problem_ends_an_hour_after_the_last_flush_of_its_table() {
+        let (flushes, caches) = (TableFlushes::default(), [HydraCache::local().build()]);
+        let runtime = hydracache_runtime::Runtime::builder().cache(caches[0].clone()).build().unwrap();
+        let [first, second] =
+            [Cause::Truncate, Cause::RowLimit].map(|cause| Flush { table: "users".to_owned(), cause });
+        let start = Instant::now();
+        flushes.add(&first, start);
+        problems_of(&caches[0]).add_finding(ProblemKind::FeedFlushes, "users", &first.finding());
+        flushes.add(&second, start + WINDOW / 2);
+        for (now, listed) in [(start + WINDOW, 1), (start + WINDOW * 3 / 2, 0)] {
+            flushes.withdraw(now, &caches);
+            assert_eq!(runtime.problems().len(), listed);
+        }
     }
 }

@@ -58,6 +58,11 @@ impl NearCopies {
         }
     }
 
+    #[cfg(feature = "disk")]
+    pub(crate) fn clock(&self) -> &Arc<dyn Clock> {
+        &self.clock
+    }
+
     /// The time on the clock of the cache.
     pub(crate) fn now(&self) -> Tick {
         Tick::of(&*self.clock)

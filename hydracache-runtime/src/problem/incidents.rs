@@ -54,7 +54,7 @@ struct Incident {
     clock: Arc<dyn Clock>,
 }
 
-/// The incidents of a function, or of the direct calls of a cache.
+/// The incidents of a function, of the direct calls of a cache, or of the folder of a disk tier.
 #[derive(Debug, Default)]
 pub(crate) struct Incidents {
     /// No load has succeeded since the last case. This spares a healthy load the lock.
@@ -85,7 +85,9 @@ impl Incidents {
             _ => (1, now, 0),
         };
         let clock = Arc::clone(clock);
-        all.push(Incident { kind, cases, counted_at, seen_at: now, gap, has_recovered: false, clock });
+        // A `get` of such a value is a miss, which no load follows.
+        let has_recovered = kind == ProblemKind::NotDecoded;
+        all.push(Incident { kind, cases, counted_at, seen_at: now, gap, has_recovered, clock });
         if cases >= needed { list() } else { None }
     }
 

@@ -3,6 +3,7 @@
 #![allow(clippy::unwrap_used, reason = "a test may unwrap")]
 
 mod caches_in_fields;
+mod logger;
 mod memoized;
 
 use std::io::{Read as _, Write as _};

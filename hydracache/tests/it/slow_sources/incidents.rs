@@ -228,3 +228,14 @@ fn an_outage_of_the_tier_and_the_source_is_withdrawn() {
         }
     });
 }
+
+#[tokio::test]
+async fn bytes_of_another_type_are_withdrawn_without_a_load() {
+    let clock = hydracache::testing::ManualClock::new();
+    let cache = HydraCache::local().clock(clock.clone()).build();
+    let runtime = Runtime::builder().cache(cache.clone()).build().unwrap();
+    cache.put_encoded("row", vec![0xff; 3], hydracache::CacheOptions::new()).await.unwrap();
+    assert_eq!((cache.get::<u64>("row").await.unwrap(), runtime.problems().len()), (None, 1));
+    clock.advance(seconds(180));
+    assert_eq!(runtime.problems(), [""; 0]);
+}

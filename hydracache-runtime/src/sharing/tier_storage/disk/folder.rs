@@ -63,11 +63,12 @@ enum Round {
 
 impl Folder {
     pub(super) fn new(path: &Path, max_bytes: u64, near: NearCopies) -> Self {
+        let problems = Arc::new(Reporter::new(Self::path_in(path), Arc::clone(near.clock())));
         Self {
             path: Self::path_in(path),
             max_bytes,
             near,
-            problems: Arc::new(Reporter::new(Self::path_in(path))),
+            problems,
             id: random_number(),
             files: PlainMutex::default(),
             was_open: AtomicBool::new(false),
@@ -99,7 +100,7 @@ impl Folder {
         let value = match found {
             Found::Value(value) => value.lifetime.remaining().map(|remaining| (value.record, remaining)),
             Found::Damaged => {
-                self.problems.add(&finding!(
+                self.problems.add_passing(&finding!(
                     "the file of a value is damaged or cannot be opened, and the value is loaded again"
                 ));
                 None
@@ -192,7 +193,7 @@ impl Folder {
         let is_reported = match appended {
             Ok(is_in_place) => is_in_place,
             Err(error) => {
-                self.problems.add(&with_cure(&error));
+                self.problems.add_passing(&with_cure(&error));
                 // The others cannot be told. Removing the file ends their leases, and so their copies.
                 remove(&self.path.join(changes::FILE))?;
                 true
@@ -230,7 +231,12 @@ impl Folder {
             // The expected record is removed all the same. Others would wait for a claim that stayed.
             return files.values.replace(name, expected, None).await.map(|_| false);
         }
-        files.values.replace(name, expected, new).await
+        let writes = new.is_some();
+        let is_replaced = files.values.replace(name, expected, new).await?;
+        if writes && is_replaced {
+            self.problems.record_health();
+        }
+        Ok(is_replaced)
     }
 
     /// One round of the thread that watches the folder. It creates no folder that its user has removed.

@@ -207,6 +207,22 @@ fn a_damaged_file_of_changes_ends_the_lease() {
     assert_eq!(reported.try_recv().as_deref(), Ok("later"));
 }
 
+#[cfg(feature = "test-util")]
+#[test]
+fn a_fault_that_has_passed_is_withdrawn_after_a_write() {
+    let (tier, clock) = (unstarted().max_bytes(LEAST_MAX_BYTES), crate::testing::ManualClock::new());
+    tier.start(NearCopies::new(Arc::new(clock.clone()), HOUR, Arc::new(|_| ()))).unwrap();
+    let too_large = Bytes::from(vec![0; usize::try_from(LEAST_MAX_BYTES).unwrap()]);
+    assert!(!block_on(tier.replace("large", b"", Some((too_large, HOUR)))).unwrap());
+    let full_disk = Err::<(), _>(std::io::ErrorKind::StorageFull.into());
+    tier.folder().unwrap().problems.reported(full_disk).unwrap_err();
+    clock.advance(HOUR);
+    assert_eq!(tier.problems().len(), 2);
+
+    store(&tier, "small", HOUR);
+    assert!(matches!(&tier.problems()[..], [lasting] if lasting.to_string().contains("too large")));
+}
+
 #[test]
 fn a_table_for_a_much_smaller_limit_is_a_limitation() {
     assert_eq!(started().0.limitations(), [""; 0]);
