@@ -30,8 +30,8 @@ impl Program<'_> {
         if self.schema.tables.get(&used.table).is_some_and(|table| table.types.of(column).is_integer()) {
             return false;
         }
-        let key = without_readable_methods(self.reads[&read].site.key_template());
-        let is_computed = key.contains('(');
+        let key = without_hidden_captures(&without_readable_methods(self.reads[&read].site.key_template()));
+        let is_computed = is_computed(&key);
         if let Some(values) = used.bindings.get(column).and_then(|binding| self.values_in(read, binding)) {
             let may_be_token = |value: &Value| match value.of_type.id() {
                 Some(id) => matches!(id, Id::Text | Id::Bytes | Id::Uuid),
@@ -51,7 +51,8 @@ impl Program<'_> {
         // Of two hidden arguments, the other one may be the parent's key.
         let [hidden] = &self.hidden_arguments(read, key)[..] else { return false };
         let is_hidden = |path: &str| is_within(path, hidden);
-        self.reads[&read].uses.iter().filter(|child| child.table != parent.table).any(|child| {
+        let uses = self.reads[&read].follows.iter().flat_map(|id| &self.reads[id].uses);
+        uses.filter(|child| child.table != parent.table).any(|child| {
             let Some(table) = self.schema.tables.get(&child.table) else { return false };
             let gets_secret = |column: &String| {
                 let values = child.bindings.get(column).and_then(|binding| self.values_in(read, binding));
@@ -89,12 +90,39 @@ impl Program<'_> {
     }
 }
 
+/// Whether the key passes something to a function. `{(self.region,self.name)}`, `{tenant()}` and `format!` do
+/// not.
+fn is_computed(key: &str) -> bool {
+    key.match_indices('(').any(|(at, _)| {
+        let (before, after) = key.split_at(at);
+        let is_call = before.ends_with(|letter| is_in_word(letter) || matches!(letter, '!' | '>'));
+        let is_method = before.trim_end_matches(is_in_word).ends_with('.');
+        is_call && !before.ends_with("format!") && (is_method || !after.starts_with("()"))
+    })
+}
+
+/// Keeps the capture in `{digest(format!("{token}"))}` from looking like a placeholder of the key.
+fn without_hidden_captures(key: &str) -> String {
+    let mut parts = key.split_inclusive("format!(\"");
+    let mut text = parts.next().unwrap_or_default().to_owned();
+    for part in parts {
+        match part.split_once('"') {
+            Some((string, rest)) if !text.ends_with("{format!(\"") => {
+                text.extend([&string.replace('{', "{ "), "\"", rest]);
+            }
+            _ => text.push_str(part),
+        }
+    }
+    text
+}
+
 /// Whether the bound code is a constant, is in the key, or is a part of an argument that is in the key.
 fn is_public(code: &str, key: &str) -> bool {
     let code = without_readable_methods(code);
     let is_shown = |part: &str| key.contains(&format!("{{{part}}}"));
     let root = code.split('.').next().unwrap_or_default();
-    let is_constant = root.starts_with('"') || root.starts_with(char::is_uppercase);
+    // What the key is computed from is no constant, such as the task-local in `digest(TOKEN.get())`.
+    let is_constant = root.starts_with('"') || (root.starts_with(char::is_uppercase) && !key.contains(root));
     let has_arguments = code.replace("()", "").contains('(');
     is_shown(&code) || (!has_arguments && (is_constant || is_shown(root)))
 }

@@ -78,29 +78,51 @@ fn the_user_of_a_session_is_no_secret() {
     });
 }
 
+/// Which of a visit's token and its guest's id the fix mode writes into tags.
+fn columns_in_tags(text: &str) -> String {
+    let copy = Checkout::of("visits", text, &[]);
+    copy.fix().unwrap_err();
+    let text = copy.linked_text();
+    let in_tags = ["token", "id"].into_iter().filter(|column| text.contains(&format!("s.{column}:{{")));
+    in_tags.collect::<Vec<_>>().join(" ")
+}
+
+fn visit_by(parameter: &str) -> String {
+    format!("query_as(\"select token, guest from visits where token = ?\").bind({parameter}).fetch_one()")
+}
+
 #[test]
-fn the_user_is_no_secret_if_the_key_hides_only_the_token() {
+fn a_key_makes_secrets_only_of_what_it_may_hide() {
     let cases = [
-        ("by_path token", "guests.id"),
-        ("with_constant hmac(PEPPER,token)", "guests.id"),
-        ("by_method token.len()", "guests.id"),
-        ("with_text token", "guests.id"),
-        ("with_shown_argument token", "guests.id"),
-        ("by_field &call.token", "guests.id"),
-        ("with_setting token", "guests.id"),
-        // The other argument may be the guest's id.
+        ("by_path token", "id"),
+        ("with_constant hmac(PEPPER,token)", "id"),
+        ("by_method token.len()", "id"),
+        ("with_text token", "id"),
+        ("with_shown_argument token", "id"),
+        ("by_field &call.token", "id"),
+        ("with_setting token", "id"),
+        ("by_capture token", "id"),
+        ("readable token", "token id"),
+        ("of_tenant token", "token id"),
+        ("of_gate token", "token id"),
+        // The guest's id may be hidden too.
         ("by_two_arguments token", ""),
         ("by_two_fields &call.token", ""),
+        ("by_context TOKEN.get()", ""),
     ];
     assert_cases(&cases, |case| {
-        let (read, bound) = case.split_once(' ').expect("a read and its parameter");
-        let query = format!(
-            "query_as(\"select token, guest from visits where token = ?\").bind({bound}).fetch_one().map(|row| name_of(&row.1))"
-        );
-        let copy = Checkout::of("visits", &VISITS.replace(&format!("body(\"{read}\")"), &query), &[]);
-        copy.fix().unwrap_err();
-        if copy.linked_text().contains("guests.id:{id}") { "guests.id" } else { "" }.to_owned()
+        let (read, parameter) = case.split_once(' ').expect("a read and its parameter");
+        let body = format!("{}.map(|row| name_of(&row.1))", visit_by(parameter));
+        columns_in_tags(&VISITS.replace(&format!("body(\"{read}\")"), &body))
     });
+}
+
+#[test]
+fn the_user_of_a_cached_session_is_no_secret() {
+    let text = VISITS
+        .replace("body(\"with_text\")", &visit_by("token"))
+        .replace("body(\"over_cached\")", "with_text(token).map(|row| name_of(&row.1))");
+    assert_eq!(columns_in_tags(&text), "id");
 }
 
 #[test]

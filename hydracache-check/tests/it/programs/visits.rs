@@ -1,6 +1,8 @@
-//! Reads that hash a token for their keys, each in another way. A test gives one of them its query.
+//! Reads whose keys have a token, each in another way. A test gives one of them its query.
 
 #![allow(unused_variables, reason = "only the keys use the arguments")]
+
+use std::cell::Cell;
 
 use hydracache::cached;
 
@@ -11,12 +13,16 @@ const SCHEMA: &str = "create table guests (id text primary key, name text);
 
 const PEPPER: &str = "pepper";
 
+thread_local! {
+    static TOKEN: Cell<&'static str> = const { Cell::new("") };
+}
+
 struct Call {
     token: String,
     guest: String,
 }
 
-#[cached(key = std::convert::identity(self::hmac("", token)))]
+#[cached(key = std::convert::identity(super::visits::hmac("", token)))]
 fn by_path(token: &str) -> Result<(), ()> {
     body("by_path")
 }
@@ -56,11 +62,43 @@ fn by_two_fields(call: &Call) -> Result<(), ()> {
     body("by_two_fields")
 }
 
-struct Gate {
-    pepper: String,
+#[cached(key = hmac("", &format!("{PEPPER}:{token}")))]
+fn by_capture(token: &str) -> Result<(), ()> {
+    body("by_capture")
 }
 
+#[cached(key = format!("{site}:{token}"))]
+fn readable(site: u8, token: &str) -> Result<(), ()> {
+    body("readable")
+}
+
+#[cached(key = hmac("", TOKEN.get()))]
+fn by_context() -> Result<(), ()> {
+    body("by_context")
+}
+
+#[cached(key = (tenant(), token))]
+fn of_tenant(token: &str) -> Result<(), ()> {
+    body("of_tenant")
+}
+
+#[cached(key = hmac("", token))]
+fn over_cached(token: &str) -> Result<(), ()> {
+    body("over_cached")
+}
+
+struct Gate {
+    pepper: String,
+    port: u16,
+}
+
+#[hydracache::cached_impl]
 impl Gate {
+    #[cached(receiver = (&self.pepper, self.port))]
+    fn of_gate(&self, token: &str) -> Result<(), ()> {
+        body("of_gate")
+    }
+
     #[cached(key = hmac(&self.pepper, token))]
     fn with_setting(&self, token: &str) -> Result<(), ()> {
         body("with_setting")
@@ -72,12 +110,20 @@ fn guest(id: &str) -> Result<(String,), ()> {
     name_of(id)
 }
 
+fn leave(token: &str) {
+    query("delete from visits where token = ?").bind(token).execute();
+}
+
 fn name_of(id: &str) -> Result<(String,), ()> {
     query_as("select name from guests where id = ?").bind(id).fetch_one()
 }
 
 fn rename(id: &str) {
     query("update guests set name = 'a' where id = ?").bind(id).execute();
+}
+
+fn tenant() -> u8 {
+    1
 }
 
 fn body(read: &str) -> Result<(), ()> {
