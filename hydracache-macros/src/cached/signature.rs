@@ -223,8 +223,11 @@ fn calls(tokens: TokenStream, name: &Ident, is_method: bool, is_in_macro: bool) 
                 [.., colon] if is_punct(colon, ':') => !is_method,
                 _ => true,
             };
-            // A macro of the program may turn any brackets into a call.
-            let may_be_macro_call = is_in_macro && matches!(tokens.get(at + 1), Some(TokenTree::Group(_)));
+            // A macro of the program may turn any brackets into a call. After a colon they are more likely
+            // data, as in `json!({ "first": name[0] })`.
+            let is_value_of_field = tokens[..at].last().is_some_and(|before| is_punct(before, ':'));
+            let may_be_macro_call =
+                is_in_macro && !is_value_of_field && matches!(tokens.get(at + 1), Some(TokenTree::Group(_)));
             is_own && (continues_call(&tokens[at + 1..]) || may_be_macro_call)
         }
         _ => false,
@@ -320,6 +323,8 @@ mod tests {
             (quote!(match find {}), false),
             (quote!(find[0]), false),
             (quote!(format!("{}", find[0])), false),
+            (quote!(json!({ "first": find[0] })), false),
+            (quote!(json!({ "next": find(n) })), true),
             (quote!(at!(1, find[n - 1])), true),
         ] {
             assert_eq!(calls(body.clone(), &name, false, false), expected, "{body}");
