@@ -4,11 +4,11 @@ use std::collections::HashMap;
 
 use futures_util::future::join_all;
 use hydracache::testing::InMemoryTier;
-use hydracache::{HydraCache, Runtime, cached};
+use hydracache::{CacheOptions, HydraCache, Runtime, cached};
 use tokio::time::{sleep, timeout};
 
 use super::{HANGS, Source, at_once, millis, seconds, simulate};
-use crate::support::{Down, simulated, warnings};
+use crate::support::{Down, runtime_over, simulated, warnings};
 
 #[cached(skip(source), ttl = "10s", wait_timeout = "5s", hedge = false)]
 async fn row(source: Source, id: u8) -> Result<u64, Down> {
@@ -233,8 +233,10 @@ fn an_outage_of_the_tier_and_the_source_is_withdrawn() {
 async fn bytes_of_another_type_are_withdrawn_without_a_load() {
     let clock = hydracache::testing::ManualClock::new();
     let cache = HydraCache::local().clock(clock.clone()).build();
-    let runtime = Runtime::builder().cache(cache.clone()).build().unwrap();
-    cache.put_encoded("row", vec![0xff; 3], hydracache::CacheOptions::new()).await.unwrap();
+    let runtime = runtime_over(cache.clone());
+    cache.put("text", "Ada".to_owned(), CacheOptions::new()).await.unwrap();
+    let bytes = cache.get_encoded("text").await.unwrap().unwrap();
+    cache.put_encoded("row", bytes, CacheOptions::new()).await.unwrap();
     assert_eq!((cache.get::<u64>("row").await.unwrap(), runtime.problems().len()), (None, 1));
     clock.advance(seconds(180));
     assert_eq!(runtime.problems(), [""; 0]);

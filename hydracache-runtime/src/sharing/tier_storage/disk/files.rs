@@ -117,7 +117,7 @@ impl Opener<'_> {
         }
         if self.path.join(values::FOLDER).exists() {
             self.problems
-                .add(&finding!("its markers are missing or damaged, or `max_bytes` was lowered a lot, so its values are loaded again"));
+                .add_passing(&finding!("its markers are missing or damaged, or `max_bytes` was lowered a lot, so its values are loaded again"));
         }
         write_notices(root)?;
         Markers::replace(root, self.max_bytes, locked)?;

@@ -357,8 +357,9 @@ impl Folder {
     async fn reopen(&self, mut outdated: Option<Arc<Files>>) -> io::Result<Arc<Files>> {
         let is_lost = outdated.as_ref().is_some_and(|files| !files.markers.is_in_place());
         if self.has_lost_table.swap(false, Ordering::Relaxed) || is_lost {
-            self.problems
-                .add(&finding!("it was cleared, deleted or damaged, and its values are loaded again"));
+            self.problems.add_passing(&finding!(
+                "it was cleared, deleted or damaged, and its values are loaded again"
+            ));
         }
         // Windows may keep the name of a removed file until it is closed.
         if (is_lost || cfg!(windows))
