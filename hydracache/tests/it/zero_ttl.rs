@@ -222,8 +222,8 @@ fn a_recursion_that_inherits_a_zero_takes_linear_time_in_each_call() {
         for rate in [1, 2] {
             rates.rate.store(rate, SeqCst);
             assert_eq!(cost(rates, 20), 10_946 * rate);
-            // The three outer levels are no recursion yet, so they may poll.
-            assert!(cost::stats().loads <= 30 * rate, "{:?}", cost::stats());
+            // The outer and the inner levels keep no expired state, so that a function can poll itself.
+            assert!(cost::stats().loads <= 35 * rate, "{:?}", cost::stats());
         }
         assert_eq!((offer(rates), offer::peek()), (21_892, Some(21_892)));
         rates.set(3);
@@ -248,50 +248,63 @@ fn a_function_that_polls_itself_sees_a_change() {
     });
 }
 
-#[test]
-fn a_poll_deep_in_a_recursion_sees_a_change() {
-    #[derive(Clone, Copy, hydracache::KeySegment)]
-    enum Step {
-        Descend(u8),
-        Attempt(u8),
-        Read,
-    }
-    #[cached(skip(rates))]
-    fn status(rates: &Rates, has_attempts: bool, step: Step) -> u64 {
-        match step {
-            Step::Read => rates.rate(),
-            Step::Attempt(_) => status(rates, has_attempts, Step::Read),
-            Step::Descend(0) => {
-                let poll = |attempt| {
-                    rates.clock.advance(2 * SECOND);
-                    rates.rate.store(u64::from(attempt), SeqCst);
-                    let next = if has_attempts { Step::Attempt(attempt) } else { Step::Read };
-                    status(rates, has_attempts, next)
-                };
-                (1..=100).map(poll).sum()
-            }
-            Step::Descend(left) => status(rates, has_attempts, Step::Descend(left - 1)),
+#[derive(Clone, Copy, hydracache::KeySegment)]
+enum Step {
+    /// Polls after this many levels.
+    Descend(u8),
+    /// Takes a minute, with several levels below it.
+    Slow,
+    /// Reads the rate after this many levels.
+    Read(u8),
+}
+
+/// The sum of ten polls, each of a rate that has just changed.
+#[cached(skip(rates))]
+fn polled(rates: &Rates, (levels, has_slow_step): (u8, bool), step: Step) -> u64 {
+    let next = |step| polled(rates, (levels, has_slow_step), step);
+    match step {
+        Step::Read(0) => rates.rate(),
+        Step::Read(left) => next(Step::Read(left - 1)),
+        Step::Slow => {
+            rates.clock.advance(60 * SECOND);
+            next(Step::Read(5))
         }
+        Step::Descend(0) => {
+            if has_slow_step {
+                next(Step::Slow);
+            }
+            let poll = |rate| {
+                rates.clock.advance(2 * SECOND);
+                rates.rate.store(rate, SeqCst);
+                next(Step::Read(levels))
+            };
+            (1..=10).map(poll).sum()
+        }
+        Step::Descend(left) => next(Step::Descend(left - 1)),
     }
-    for has_attempts in [false, true] {
-        with_rates(|rates| assert_eq!(status(rates, has_attempts, Step::Descend(8)), 5_050));
+}
+
+#[test]
+fn a_poll_deep_in_a_recursion_sees_each_change() {
+    for form in [(0, true), (1, true), (5, false)] {
+        with_rates(|rates| assert_eq!(polled(rates, form, Step::Descend(8)), 55, "{form:?}"));
     }
 }
 
 #[test]
 fn a_table_over_a_slow_zero_takes_few_loads_for_each_cell() {
     #[cached(skip(rates))]
-    fn paths(rates: &Rates, row: u8, column: u8) -> u64 {
+    fn paths(rates: &Rates, row: u8, column: u8) -> Option<u64> {
         // Each cell does slow work of its own, so the row above is long expired.
         rates.clock.advance(SECOND);
         if row == 0 || column == 0 {
-            return rates.rate();
+            return Some(rates.rate());
         }
-        paths(rates, row - 1, column) + paths(rates, row, column - 1)
+        Some(paths(rates, row - 1, column)? + paths(rates, row, column - 1)?)
     }
     with_rates(|rates| {
         rates.rate.store(1, SeqCst);
-        assert_eq!(paths(rates, 20, 20), 137_846_528_820);
+        assert_eq!(paths(rates, 20, 20), Some(137_846_528_820));
         assert!(paths::stats().loads < 2 * 21 * 21, "{:?}", paths::stats());
     });
 }
@@ -301,7 +314,7 @@ fn a_value_with_its_own_ttl_is_not_made_of_a_state_that_expired_before_its_load(
     #[cached(skip(rates))]
     fn level(rates: &Rates, left: u64) -> u64 {
         match left {
-            0 => rates.rate(),
+            0 => rates.page(),
             1 => {
                 level(rates, 0);
                 rates.rate.store(2, SeqCst);

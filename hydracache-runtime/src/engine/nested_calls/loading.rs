@@ -121,8 +121,7 @@ impl Claim {
     pub(crate) fn kept_by_recursion(&self) -> Option<Arc<Entry>> {
         let recursion = self.recursion()?;
         let KeptState { entry, arrived_expired } = recursion.kept(&self.key)?;
-        // The states of one load last until it ends, so it takes no exponential time. A function that polls
-        // itself waits longer than its loads take, and so gets a new value.
+        // This is long enough to rule out exponential time. Without any limit, a poll would never end.
         let longest_load = recursion.outermost_states().longest_load.load(Relaxed);
         if arrived_expired.is_some_and(|at| self.engine.now() > at.plus(longest_load)) {
             return None;

@@ -38,6 +38,10 @@ const MEASURED: u64 = 61;
 /// Later states depend on their whole function, and not on the states that they have read.
 const EXACT_STATES: u64 = 4_096;
 
+/// An expired state with at most this many levels of loaders below it is not kept. Its reloads take no
+/// exponential time, and a function may poll it.
+const RELOADED_DEPTH: u8 = 1;
+
 /// What limits the states of a recursion.
 #[derive(Clone, Copy)]
 enum Room {
@@ -162,6 +166,9 @@ impl Claim {
     /// The same for an entry that has expired before its load has ended, which is `now`.
     pub(crate) fn keep_expired_for_recursion(&self, entry: &Arc<Entry>, now: Tick) {
         let Some(recursions) = self.recursion() else { return };
+        if entry.dependencies().is_none_or(|all| all.depth() <= RELOADED_DEPTH) {
+            return;
+        }
         recursions.outermost_states().longest_load.fetch_max(now.nanos_since(self.read_stamp.at), Relaxed);
         self.keep_state(entry, Some(now));
     }
