@@ -30,8 +30,9 @@ impl Program<'_> {
         if self.schema.tables.get(&used.table).is_some_and(|table| table.types.of(column).is_integer()) {
             return false;
         }
-        let key = without_hidden_captures(&without_readable_methods(self.reads[&read].site.key_template()));
+        let key = without_readable_methods(self.reads[&read].site.key_template());
         let is_computed = is_computed(&key);
+        let key = if is_computed { without_hidden_captures(&key) } else { key };
         if let Some(values) = used.bindings.get(column).and_then(|binding| self.values_in(read, binding)) {
             let may_be_token = |value: &Value| match value.of_type.id() {
                 Some(id) => matches!(id, Id::Text | Id::Bytes | Id::Uuid),
@@ -51,16 +52,20 @@ impl Program<'_> {
         // Of two hidden arguments, the other one may be the parent's key.
         let [hidden] = &self.hidden_arguments(read, key)[..] else { return false };
         let is_hidden = |path: &str| is_within(path, hidden);
+        let binds_hidden = |used: &Use, column: &str| {
+            used.refused.get(column).is_some_and(|code| paths(&without_readable_methods(code)).any(is_hidden))
+        };
+        // The parent's key is a token too, as in a lookup that tries two kinds of them.
+        if self.schema.key_of(&parent.table).is_some_and(|column| binds_hidden(parent, column)) {
+            return false;
+        }
         let uses = self.reads[&read].follows.iter().flat_map(|id| &self.reads[id].uses);
         uses.filter(|child| child.table != parent.table).any(|child| {
             let Some(table) = self.schema.tables.get(&child.table) else { return false };
             let gets_secret = |column: &String| {
                 let values = child.bindings.get(column).and_then(|binding| self.values_in(read, binding));
                 values.is_some_and(|all| all.iter().any(|value| is_hidden(&value.path.join("."))))
-                    || child
-                        .refused
-                        .get(column)
-                        .is_some_and(|code| paths(&without_readable_methods(code)).any(is_hidden))
+                    || binds_hidden(child, column)
             };
             let to_parent = table.references.iter().filter(|own| own.parent == parent.table);
             let links: Vec<_> = to_parent.flat_map(|own| &own.columns).collect();
@@ -122,7 +127,9 @@ fn is_public(code: &str, key: &str) -> bool {
     let is_shown = |part: &str| key.contains(&format!("{{{part}}}"));
     let root = code.split('.').next().unwrap_or_default();
     // What the key is computed from is no constant, such as the task-local in `digest(TOKEN.get())`.
-    let is_constant = root.starts_with('"') || (root.starts_with(char::is_uppercase) && !key.contains(root));
+    let name = root.split(|letter| !is_in_word(letter)).next().unwrap_or_default();
+    let is_in_key = paths(key).any(|path| is_within(path, name));
+    let is_constant = root.starts_with('"') || (root.starts_with(char::is_uppercase) && !is_in_key);
     let has_arguments = code.replace("()", "").contains('(');
     is_shown(&code) || (!has_arguments && (is_constant || is_shown(root)))
 }

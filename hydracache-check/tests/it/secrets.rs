@@ -118,6 +118,21 @@ fn a_key_makes_secrets_only_of_what_it_may_hide() {
 }
 
 #[test]
+fn a_key_that_is_tried_with_the_token_too_stays_a_secret() {
+    let of_guest = "query_as(\"select name from guests where id = ?\").bind(token.expose()).fetch_one()";
+    let body = format!("{}.or_else(|_| {of_guest})", visit_by("token.expose()"));
+    assert_eq!(columns_in_tags(&VISITS.replace("body(\"with_text\")", &body)), "");
+}
+
+#[test]
+fn a_constant_is_no_secret_for_a_similar_name_in_the_key() {
+    assert_cases(&[("PEP", "token id"), ("PEPPER", "id")], |constant| {
+        let text = VISITS.replace("body(\"with_constant\")", &visit_by(constant));
+        columns_in_tags(&text.replace("body(\"of_tenant\")", &visit_by("token")))
+    });
+}
+
+#[test]
 fn the_user_of_a_cached_session_is_no_secret() {
     let text = VISITS
         .replace("body(\"with_text\")", &visit_by("token"))
