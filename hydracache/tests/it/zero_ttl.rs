@@ -232,6 +232,22 @@ fn a_recursion_that_inherits_a_zero_takes_linear_time_in_each_call() {
 }
 
 #[test]
+fn a_caller_with_its_own_ttl_is_stored_after_a_state_was_loaded_twice() {
+    #[cached(skip(rates))]
+    fn ways(rates: &Rates, stairs: u8) -> u64 {
+        if stairs < 3 { rates.rate() } else { (1..=3).map(|step| ways(rates, stairs - step)).sum() }
+    }
+    #[cached(skip(rates), ttl = "100h")]
+    fn offer(rates: &Rates) -> u64 {
+        ways(rates, 15)
+    }
+    with_rates(|rates| {
+        assert_eq!((offer(rates), offer::peek()), (0, Some(0)));
+        assert!(ways::stats().loads < 100, "{:?}", ways::stats());
+    });
+}
+
+#[test]
 fn a_function_that_polls_itself_sees_a_change() {
     #[cached(skip(rates))]
     fn status(rates: &Rates, polls: bool) -> u64 {

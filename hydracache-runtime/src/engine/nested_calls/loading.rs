@@ -3,6 +3,7 @@
 use std::sync::atomic::Ordering::Relaxed;
 
 use crate::base::sync::Arc;
+use crate::base::time::clock::Tick;
 use crate::dependency::{Dependencies, name_prefix};
 use crate::engine::claims::claim::Claim;
 use crate::engine::claims::recursion::{KeptState, Recursions};
@@ -121,22 +122,24 @@ impl Claim {
     pub(crate) fn kept_by_recursion(&self) -> Option<Arc<Entry>> {
         let recursion = self.recursion()?;
         let KeptState { entry, arrived_expired } = recursion.kept(&self.key)?;
-        // This is long enough to rule out exponential time. Without any limit, a poll would never end.
-        let longest_load = recursion.outermost_states().longest_load.load(Relaxed);
-        if arrived_expired.is_some_and(|at| self.engine.now() > at.plus(longest_load)) {
-            return None;
-        }
-        // An entry that is still stored has missed no invalidation.
-        let stored = self.engine.peek_valid(self.key.as_ref());
-        let has_only_expired = stored.is_some_and(|stored| Arc::ptr_eq(&stored, &entry));
-        if !has_only_expired {
+        match arrived_expired {
             // The value is recent enough only for this recursion, and so is whatever is made of it.
-            keep_private();
-        } else if self.has_later_reader_with_own_ttl(&entry) {
-            return None;
+            None => keep_private(),
+            Some(at) if self.may_reuse_expired(recursion, &entry, at) => {}
+            Some(_) => return None,
         }
         recursion.outermost_states().reuse.record_hit();
         Some(entry)
+    }
+
+    fn may_reuse_expired(&self, recursion: &Recursions, entry: &Arc<Entry>, arrived: Tick) -> bool {
+        // This is long enough to rule out exponential time. Without any limit, a poll would never end.
+        let until = arrived.plus(recursion.outermost_states().longest_load.load(Relaxed));
+        // An entry that is still stored has missed no invalidation.
+        let stored = self.engine.peek_valid(self.key.as_ref());
+        self.engine.now() <= until
+            && stored.is_some_and(|stored| Arc::ptr_eq(&stored, entry))
+            && !self.has_later_reader_with_own_ttl(entry)
     }
 
     /// Whether a load around this call began after that of `entry`, and may not inherit its expiry. The
