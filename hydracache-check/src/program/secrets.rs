@@ -130,8 +130,8 @@ fn is_public(code: &str, key: &str) -> bool {
     let name = root.split(|letter| !is_in_word(letter)).next().unwrap_or_default();
     let is_in_key = paths(key).any(|path| is_within(path, name));
     let is_constant = root.starts_with('"') || (root.starts_with(char::is_uppercase) && !is_in_key);
-    let has_arguments = code.replace("()", "").contains('(');
-    is_shown(&code) || (!has_arguments && (is_constant || is_shown(root)))
+    let has_operands = code.replace("()", "").contains(['(', '+']);
+    is_shown(&code) || (!has_operands && (is_constant || is_shown(root)))
 }
 
 /// `email` for `&email.trim().to_lowercase()`. Such a key still shows its argument.

@@ -25,6 +25,8 @@ fn a_hashed_token_is_in_no_tag_of_any_function() {
         "&str => Uuid; String => Uuid; token text => token uuid",
         "login(token: &str) => login(token: &Secret); bind(token).fetch_one => bind(token.expose()).fetch_one",
         "login(token: &str) => login(token: &Secret)",
+        "bind(token).fetch_one => bind(\"s_\".to_owned() + token).fetch_one",
+        "bind(token).fetch_one => bind(PREFIX.to_string() + token).fetch_one",
         "login(token: &str) => login(header: &str); bind(token).fetch_one => bind(parsed).fetch_one",
         "login(token: &str) -> Result<(String, i64), ()> { => login(token: &Secret) -> Result<(String, i64), ()> { find(token.expose()) } \
             fn find(token: &str) -> Result<(String, i64), ()> {",
@@ -81,7 +83,7 @@ fn the_user_of_a_session_is_no_secret() {
 /// Which of a visit's token and its guest's id the fix mode writes into tags.
 fn columns_in_tags(text: &str) -> String {
     let copy = Checkout::of("visits", text, &[]);
-    copy.fix().unwrap_err();
+    copy.fix().expect_err("a run that fixes fails");
     let text = copy.linked_text();
     let in_tags = ["token", "id"].into_iter().filter(|column| text.contains(&format!("s.{column}:{{")));
     in_tags.collect::<Vec<_>>().join(" ")
