@@ -274,9 +274,9 @@ enum Step {
     Read(u8),
 }
 
-/// The sum of ten polls, each of a rate that has just changed.
+/// The sum of ten polls, each of a rate that has just changed. Without `levels`, it polls the inner function.
 #[cached(skip(rates))]
-fn polled(rates: &Rates, (levels, has_slow_step): (u8, bool), step: Step) -> u64 {
+fn polled(rates: &Rates, (levels, has_slow_step): (Option<u8>, bool), step: Step) -> u64 {
     let next = |step| polled(rates, (levels, has_slow_step), step);
     match step {
         Step::Read(0) => rates.rate(),
@@ -292,7 +292,10 @@ fn polled(rates: &Rates, (levels, has_slow_step): (u8, bool), step: Step) -> u64
             let poll = |rate| {
                 rates.clock.advance(2 * SECOND);
                 rates.rate.store(rate, SeqCst);
-                next(Step::Read(levels))
+                match levels {
+                    Some(levels) => next(Step::Read(levels)),
+                    None => rates.rate(),
+                }
             };
             (1..=10).map(poll).sum()
         }
@@ -302,7 +305,7 @@ fn polled(rates: &Rates, (levels, has_slow_step): (u8, bool), step: Step) -> u64
 
 #[test]
 fn a_poll_deep_in_a_recursion_sees_each_change() {
-    for form in [(0, true), (1, true), (5, false)] {
+    for form in [(None, true), (Some(0), true), (Some(1), true), (Some(5), false)] {
         with_rates(|rates| assert_eq!(polled(rates, form, Step::Descend(8)), 55, "{form:?}"));
     }
 }
@@ -311,7 +314,7 @@ fn a_poll_deep_in_a_recursion_sees_each_change() {
 fn a_table_over_a_slow_zero_takes_few_loads_for_each_cell() {
     #[cached(skip(rates))]
     fn paths(rates: &Rates, row: u8, column: u8) -> Option<u64> {
-        // Each cell does slow work of its own, so the row above is long expired.
+        // Each cell takes a second, so the previous row is many seconds old when it is read.
         rates.clock.advance(SECOND);
         if row == 0 || column == 0 {
             return Some(rates.rate());
