@@ -1,14 +1,15 @@
 //! Processes that join a stream with a long history.
 
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
+use std::sync::{Arc, Mutex};
 
 use hydracache_runtime::{CacheInvalidation, CacheInvalidationMessage, HydraCache};
 
-use crate::bus_replica::{STREAM, append, bus, patient, replica, settle, store};
+use crate::bus_losses::invalidate_by_job;
+use crate::bus_replica::{STREAM, append, bus, last_number, patient, replica, settle, store};
 use crate::process::{run, until};
 use crate::proxy::Proxy;
-use crate::server::{Server, on_both_servers};
+use crate::server::{Server, calls, on_both_servers};
 use crate::turn;
 
 const KEYS: u64 = 32;
@@ -158,4 +159,42 @@ fn a_gap_that_is_younger_than_the_newcomer_is_a_loss() {
         settle(&writer, &newcomer).await;
         assert_eq!(loads_of_all_keys(&newcomer).await, KEYS);
     });
+}
+
+/// The replica finds no stream for its first message. Before that answer arrives, a peer creates the stream,
+/// and the replica reads it.
+#[test]
+fn a_stream_that_a_peer_has_just_created_does_not_count_as_lost() {
+    on_both_servers(|| {
+        let Some(server) = Server::start() else { return };
+        let proxy = Proxy::to(&server.url());
+        // When it is unblocked, this command has the same answer as `XADD` without a stream.
+        let late_answer = Mutex::new(Some(["BLPOP", "nothing", "0"].map(str::to_owned).into()));
+        proxy.replace(move |command| late_answer.lock().unwrap().take_if(|_| command == "XADD"));
+        let starting = replica(&proxy.url);
+        run(async {
+            let mut publisher = None;
+            until(async || {
+                publisher = blocked_in_blpop(&server);
+                publisher.is_some()
+            })
+            .await;
+            store(&starting, "row").await;
+            invalidate_by_job(&server, "row");
+            until(async || !starting.contains_key("row").await).await;
+            let reads = calls(&server, "xread");
+            until(async || calls(&server, "xread") > reads).await;
+            server.command(&["CLIENT", "UNBLOCK", &publisher.unwrap()]);
+            until(async || last_number(&server) > 1).await;
+            starting.catch_up().await.unwrap();
+            assert_eq!(starting.stats().flushes, 0, "the last number is {}", last_number(&server));
+        });
+    });
+}
+
+/// The id of that client.
+fn blocked_in_blpop(server: &Server) -> Option<String> {
+    let clients = server.command(&["CLIENT", "LIST"]);
+    let client = clients.lines().find(|client| client.contains("cmd=blpop"))?;
+    client.split(' ').find_map(|field| field.strip_prefix("id=")).map(str::to_owned)
 }

@@ -80,9 +80,11 @@ impl Shared {
     }
 
     async fn add_over(&self, link: &Link, entry: NewEntry<'_>) -> Result<Place, String> {
+        // Read before the request. A later number may be of a stream that a peer has created since, and a gap
+        // in that stream would flush all caches.
+        let highest = self.highest.load(Ordering::Relaxed);
         // The server numbers the messages without gaps, so subscribers notice when some were trimmed.
         let mut added = self.add_as(link, &["NOMKSTREAM", "0-*"], entry).await?;
-        let highest = self.highest.load(Ordering::Relaxed);
         if added.0 == Value::Nil && highest > 0 {
             // A round number, so that processes which continue the stream at once do not each leave a gap.
             let number = (highest / GAP + 2).saturating_mul(GAP);
