@@ -70,7 +70,8 @@ impl HydraCache {
 
     /// Removes all expired and invalidated entries now. Returns their number. O(entries + tags).
     ///
-    /// A background thread does this regularly. Call it in tests, or to free the memory at once.
+    /// A background thread does this regularly. Call it in tests, or to free the memory at once. Expired
+    /// states that a running recursion may still use stay.
     #[doc(alias = "run_pending_tasks")]
     pub fn sweep(&self) -> u64 {
         self.engine.sweep()

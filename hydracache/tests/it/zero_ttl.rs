@@ -5,7 +5,7 @@ use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering::SeqCst;
 use std::time::Duration;
 
-use hydracache::testing::ManualClock;
+use hydracache::testing::{InMemoryTier, ManualClock};
 use hydracache::{HydraCache, Runtime, cache_put, cached, cached_impl};
 use serde_json::json;
 
@@ -229,6 +229,61 @@ fn a_recursion_that_inherits_a_zero_takes_linear_time_in_each_call() {
         rates.set(3);
         assert_eq!(offer(rates), 32_838);
     });
+}
+
+#[tokio::test]
+async fn so_does_an_async_recursion_over_a_bulk_function_also_with_a_tier() {
+    #[cached(skip(rates))]
+    async fn cost(rates: &Rates, stops: u8) -> u64 {
+        if stops < 2 {
+            return fees(rates, &[stops]).await[&stops];
+        }
+        Box::pin(cost(rates, stops - 1)).await + Box::pin(cost(rates, stops - 2)).await
+    }
+    #[cached(skip(rates), ttl = Duration::ZERO, bulk = ids)]
+    async fn fees(rates: &Rates, ids: &[u8]) -> HashMap<u8, u64> {
+        tokio::task::yield_now().await;
+        rates.clock.advance(SECOND);
+        ids.iter().map(|id| (*id, rates.rate.load(SeqCst))).collect()
+    }
+    let with_tier = HydraCache::local().tier(InMemoryTier::new()).tier_timeout(60 * SECOND);
+    for cache in [HydraCache::local(), with_tier] {
+        let rates = Rates::default();
+        let calls = async {
+            for rate in [1, 2] {
+                rates.rate.store(rate, SeqCst);
+                assert_eq!(cost(&rates, 20).await, 10_946 * rate);
+                assert!(cost::stats().loads <= 35 * rate, "{:?}", cost::stats());
+            }
+        };
+        runtime_over(cache.clock(rates.clock.clone()).build()).scope(calls).await;
+    }
+}
+
+#[tokio::test]
+async fn expired_states_are_swept_only_after_their_recursion() {
+    fn sweep() {
+        Runtime::current().default_cache().sweep();
+    }
+    #[cached(skip(rates))]
+    fn cost(rates: &Rates, stops: u64) -> u64 {
+        sweep();
+        if stops < 2 { rates.rate() } else { cost(rates, stops - 1) + cost(rates, stops - 2) }
+    }
+    #[cached(skip(rates), max_capacity = 1_000)]
+    fn sized(rates: &Rates, stops: u64) -> u64 {
+        sweep();
+        if stops < 2 { rates.rate() } else { sized(rates, stops - 1) + sized(rates, stops - 2) }
+    }
+    let rates = Rates { rate: 1.into(), ..Rates::default() };
+    let cache = HydraCache::local().clock(rates.clock.clone()).build();
+    runtime_over(cache.clone()).sync_scope(|| {
+        assert_eq!([cost(&rates, 15), sized(&rates, 15)], [987; 2]);
+        let loads = [cost::stats().loads, sized::stats().loads];
+        assert!(loads.iter().all(|loads| *loads <= 30), "{loads:?}");
+    });
+    cache.sweep();
+    assert_eq!(cache.diagnostics().await.dead_entries, 0);
 }
 
 #[test]

@@ -18,8 +18,28 @@ pub(in crate::engine) type Recursions = crate::dependency::Recursions<KeptState,
 #[derive(Clone)]
 pub(in crate::engine) struct KeptState {
     pub(in crate::engine) entry: Arc<Entry>,
-    /// The end of its load, if it had expired by then.
-    pub(in crate::engine) arrived_expired: Option<Tick>,
+    pub(in crate::engine) expired: Option<Arc<Expired>>,
+}
+
+/// A state had expired at the end of its load. It is reused only while it is stored, so the sweeper spares it
+/// until this is dropped.
+pub(in crate::engine) struct Expired {
+    entry: Arc<Entry>,
+    /// The end of the load.
+    pub(in crate::engine) arrived: Tick,
+}
+
+impl Expired {
+    pub(in crate::engine) fn new(entry: &Arc<Entry>, arrived: Tick) -> Self {
+        entry.set_spared(true);
+        Self { entry: Arc::clone(entry), arrived }
+    }
+}
+
+impl Drop for Expired {
+    fn drop(&mut self) {
+        self.entry.set_spared(false);
+    }
 }
 
 /// What the loads of one function in one recursion share.

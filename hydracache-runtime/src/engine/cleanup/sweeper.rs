@@ -112,7 +112,7 @@ impl Engine {
         let now = self.now();
         let mut removed = 0;
         TagPass::begin(self).finish(self, &mut |key, entry| {
-            if self.is_kept(entry, now) {
+            if self.is_kept(entry, now) || (entry.is_spared() && self.validity.is_valid(entry)) {
                 self.sweep.record_expiring(self.kept_until(entry));
             } else {
                 let owned: StoreKey = key.to_owned();

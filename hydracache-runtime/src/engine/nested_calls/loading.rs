@@ -121,11 +121,11 @@ impl Claim {
     #[inline]
     pub(crate) fn kept_by_recursion(&self) -> Option<Arc<Entry>> {
         let recursion = self.recursion()?;
-        let KeptState { entry, arrived_expired } = recursion.kept(&self.key)?;
-        match arrived_expired {
+        let KeptState { entry, expired } = recursion.kept(&self.key)?;
+        match expired {
             // The value is recent enough only for this recursion, and so is whatever is made of it.
             None => keep_private(),
-            Some(at) if self.may_reuse_expired(recursion, &entry, at) => {}
+            Some(expired) if self.may_reuse_expired(recursion, &entry, expired.arrived) => {}
             Some(_) => return None,
         }
         recursion.outermost_states().reuse.record_hit();

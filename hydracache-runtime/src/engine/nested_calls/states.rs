@@ -11,7 +11,7 @@ use crate::base::sync::Arc;
 use crate::base::time::clock::Tick;
 use crate::dependency::{Dependencies, Kind, has_prefix, name_prefix};
 use crate::engine::claims::claim::Claim;
-use crate::engine::claims::recursion::{KeptState, Recursions, States};
+use crate::engine::claims::recursion::{Expired, KeptState, Recursions, States};
 use crate::engine::{Engine, untracked_sync};
 use crate::entry::{Depth, Entry};
 use crate::key::tag::TagVersion;
@@ -170,10 +170,10 @@ impl Claim {
             return;
         }
         recursions.outermost_states().longest_load.fetch_max(now.nanos_since(self.read_stamp.at), Relaxed);
-        self.keep_state(entry, Some(now));
+        self.keep_state(entry, Some(Arc::new(Expired::new(entry, now))));
     }
 
-    fn keep_state(&self, entry: &Arc<Entry>, arrived_expired: Option<Tick>) {
+    fn keep_state(&self, entry: &Arc<Entry>, expired: Option<Arc<Expired>>) {
         // An entry that can be weighed has the weight 0 only if the cache has refused it for its size.
         let is_too_large =
             entry.weight() == 0 && (self.settings.weight.is_some() || entry.stored.has_weight());
@@ -184,7 +184,7 @@ impl Claim {
         let room = self.room();
         let weight = room.weigh(entry, recursions.states());
         let most = self.most_states(recursions.outermost_states()).unwrap_or(usize::MAX);
-        let state = KeptState { entry: Arc::clone(entry), arrived_expired };
+        let state = KeptState { entry: Arc::clone(entry), expired };
         recursions.keep(&self.key, state, weight, (room.spare(), most));
     }
 
