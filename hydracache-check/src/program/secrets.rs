@@ -82,8 +82,7 @@ impl Program<'_> {
     fn hidden_arguments<'k>(&self, read: FunctionId, key: &'k str) -> Vec<&'k str> {
         let names: Vec<_> =
             self.source.functions[read].inputs().flat_map(Searchable::declared_variables).collect();
-        let is_shown =
-            |path: &str| paths(key).any(|own| is_within(path, own) && key.contains(&format!("{{{own}}}")));
+        let is_shown = |path: &str| paths(key).any(|own| is_within(path, own) && shows(key, own));
         let hidden_in = |names: &[String]| -> BTreeSet<_> {
             paths(key)
                 .filter(|path| names.iter().any(|name| is_within(path, name)) && !is_shown(path))
@@ -121,17 +120,31 @@ fn without_hidden_captures(key: &str) -> String {
     text
 }
 
-/// Whether the bound code is a constant, is in the key, or is a part of an argument that is in the key.
+/// Whether the bound code is in the key, or is a sum of public operands.
 fn is_public(code: &str, key: &str) -> bool {
     let code = without_readable_methods(code);
-    let is_shown = |part: &str| key.contains(&format!("{{{part}}}"));
+    shows(key, &code) || with_empty_strings(&code).split('+').all(|operand| is_public_operand(operand, key))
+}
+
+/// Whether the code is a constant, or is a part of an argument that is in the key.
+fn is_public_operand(code: &str, key: &str) -> bool {
     let root = code.split('.').next().unwrap_or_default();
     // What the key is computed from is no constant, such as the task-local in `digest(TOKEN.get())`.
     let name = root.split(|letter| !is_in_word(letter)).next().unwrap_or_default();
     let is_in_key = paths(key).any(|path| is_within(path, name));
     let is_constant = root.starts_with('"') || (root.starts_with(char::is_uppercase) && !is_in_key);
-    let has_operands = code.replace("()", "").contains(['(', '+']);
-    is_shown(&code) || (!has_operands && (is_constant || is_shown(root)))
+    let has_arguments = code.replace("()", "").contains('(');
+    shows(key, code) || (!has_arguments && (is_constant || shows(key, root)))
+}
+
+fn shows(key: &str, code: &str) -> bool {
+    key.contains(&format!("{{{code}}}"))
+}
+
+/// Keeps the text in `"image/svg+xml"` from looking like code.
+fn with_empty_strings(code: &str) -> String {
+    let code = code.replace(r"\\", "").replace(r#"\""#, "");
+    code.split('"').step_by(2).collect::<Vec<_>>().join("\"\"")
 }
 
 /// `email` for `&email.trim().to_lowercase()`. Such a key still shows its argument.

@@ -26,6 +26,7 @@ fn a_hashed_token_is_in_no_tag_of_any_function() {
         "login(token: &str) => login(token: &Secret); bind(token).fetch_one => bind(token.expose()).fetch_one",
         "login(token: &str) => login(token: &Secret)",
         "bind(token).fetch_one => bind(\"s_\".to_owned() + token).fetch_one",
+        r#"bind(token).fetch_one => bind("\\".to_owned() + token + "\"").fetch_one"#,
         "bind(token).fetch_one => bind(PREFIX.to_string() + token).fetch_one",
         "login(token: &str) => login(header: &str); bind(token).fetch_one => bind(parsed).fetch_one",
         "login(token: &str) -> Result<(String, i64), ()> { => login(token: &Secret) -> Result<(String, i64), ()> { find(token.expose()) } \
@@ -46,7 +47,8 @@ fn a_hashed_token_is_in_no_tag_of_any_function() {
 
 #[test]
 fn a_constant_beside_a_hashed_key_is_no_secret() {
-    for constant in ["\"guest\"", "GUEST", "Kind::Guest"] {
+    let sums = [r#""svg+xml (\"+1)""#, r#"PREFIX.to_string() + "guest""#];
+    for constant in ["\"guest\"", "GUEST", "Kind::Guest"].iter().chain(&sums) {
         let copy = edited(&format!("bind(token).fetch_one => bind({constant}).fetch_one"));
         copy.fix().unwrap_err();
         assert_contains(&copy.linked_text(), "logins.token:{token}");
