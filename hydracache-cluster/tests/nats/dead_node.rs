@@ -1,6 +1,5 @@
 //! A cluster of NATS in which the node of a consumer dies.
 
-use std::net::TcpListener;
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
@@ -28,9 +27,7 @@ impl Drop for Node {
 
 /// The name of each node is its position.
 fn cluster() -> Vec<Node> {
-    let ports = [(); 6]
-        .map(|()| TcpListener::bind("127.0.0.1:0").unwrap())
-        .map(|free| free.local_addr().unwrap().port());
+    let ports = [(); 6].map(|()| test_tools::ports::free_address().port());
     let urls = ports.map(|port| format!("nats://127.0.0.1:{port}"));
     let node = |at: usize| {
         let folder = tempfile::tempdir().unwrap();

@@ -77,6 +77,8 @@ fn calls_share_requests_write_nothing_and_open_no_connection() {
         reader.invalidate_key("other").await.unwrap();
         until("the cache subscribes", async || calls(&server, "xread") > 0).await;
         let before = (last_number(&server), proxy.connections());
+        // Otherwise the calls could wait for the first message, and then ask one after the other.
+        reader.catch_up().await.unwrap();
         let requests = calls(&server, "xrevrange");
         proxy.hold(true);
         let all = join_all((0..30).map(|_| reader.catch_up()));

@@ -63,7 +63,7 @@ fn a_newcomer_does_not_flush_for_peers_whose_messages_were_all_trimmed() {
             // writes.
             let began = std::time::Instant::now();
             let mut written = 0;
-            while written < 60 || began.elapsed().as_millis() < 500 {
+            while written < 60 || began.elapsed().as_secs() < 2 {
                 peers[0].invalidate_key("other").await.unwrap();
                 written += 1;
             }
