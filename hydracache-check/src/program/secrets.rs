@@ -144,6 +144,10 @@ fn shows(key: &str, code: &str) -> bool {
 /// Keeps the text in `"image/svg+xml"` from looking like code.
 fn with_empty_strings(code: &str) -> String {
     let code = code.replace(r"\\", "").replace(r#"\""#, "");
+    // A quote in a comment or a `char` begins no string, and must not hide the code after it.
+    if code.matches('"').count() % 2 == 1 {
+        return code;
+    }
     code.split('"').step_by(2).collect::<Vec<_>>().join("\"\"")
 }
 
