@@ -145,7 +145,7 @@ fn shows(key: &str, code: &str) -> bool {
 fn with_empty_strings(code: &str) -> String {
     let code = code.replace(r"\\", "").replace(r#"\""#, "");
     // A quote in a comment or a `char` begins no string, and must not hide the code after it.
-    if code.matches('"').count() % 2 == 1 {
+    if code.matches('"').count() % 2 == 1 || code.contains("'\"'") {
         return code;
     }
     code.split('"').step_by(2).collect::<Vec<_>>().join("\"\"")
