@@ -82,8 +82,8 @@ struct InvalidEntry {
     created: Tick,
     /// The first invalidation of one of its tags.
     by_tag: Option<Reload>,
-    /// Its first tags, if `by_tag` is unknown. Another thread can find an entry invalid just before the
-    /// invalidation is logged.
+    /// Its first tags, if `by_tag` is unknown or may be the write before the load. Another thread can find an
+    /// entry invalid just before the invalidation is logged.
     untraced: Vec<(Name, bool)>,
     is_charged: bool,
 }
@@ -179,8 +179,9 @@ impl Tracer for Ledger {
         let causes =
             tags.iter().filter_map(|(name, is_any)| Reload::find(&books.log, *name, created, *is_any));
         let by_tag = causes.min_by_key(Reload::rank);
+        let is_traced = by_tag.as_ref().is_some_and(|reload| reload.age > 0);
         let untraced =
-            if by_tag.is_none() { tags.iter().take(UNTRACED_TAGS).copied().collect() } else { Vec::new() };
+            if is_traced { Vec::new() } else { tags.iter().take(UNTRACED_TAGS).copied().collect() };
         if books.invalid.len() == INVALID_ENTRIES {
             books.older_invalid = std::mem::take(&mut books.invalid);
         }
@@ -278,4 +279,27 @@ fn names_of_tag(tag: &str, is_from_tier: bool) -> Vec<Name> {
 /// Whether a write to any row of an entity invalidates this tag.
 fn is_of_any_row(tag: &str) -> bool {
     Reserved::AnyRow.matches(tag) || Reserved::Absence.matches(tag)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{CacheOptions, HydraCache};
+
+    /// The sweeper finds the entry invalid before the second write is logged.
+    #[test]
+    fn a_reload_is_not_charged_to_the_write_before_the_load() {
+        let cache = HydraCache::local().build();
+        cache.put("stock", 1, CacheOptions::new().tag("ware")).fire();
+        let key = cache.engine.key("stock");
+        let entry = cache.engine.peek_valid(key).unwrap();
+        let (loaded, later) = (entry.created, entry.created.plus(50));
+        let namespaces = std::iter::once("").collect();
+        let ledger = Ledger { started: loaded, namespaces, books: PlainMutex::default() };
+        ledger.invalidated(Scope::Tag, "ware", Initiator::Node("peer"), loaded);
+        ledger.found_invalid(key, &entry);
+        ledger.invalidated(Scope::Tag, "ware", Initiator::Node("peer"), later);
+        ledger.missed(key, later);
+        assert_eq!(ledger.statements("", later)[0].reloads.examples[0].age, 50);
+    }
 }
