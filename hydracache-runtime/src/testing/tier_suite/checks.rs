@@ -188,10 +188,11 @@ pub fn values_and_markers_expire(make: Make<'_>) {
     let value = name("value");
     let names = names(2);
     let short = Duration::from_millis(20);
+    // Before the writes, because the thread may pause after them.
+    let begin = Instant::now();
     run(tier.replace(&value, b"", Some((Bytes::from_static(b"short"), short))));
     run(tier.create(&names[..1], short));
     run(tier.change(&names[1..], short));
-    let begin = Instant::now();
     loop {
         let read = run(tier.read(Some(&value), &names));
         if read.value.is_none() && (read.markers == [None, None] || tier.max_ttl().is_none()) {
