@@ -91,7 +91,7 @@ fn a_full_server_accepts_invalidations() {
     let Some(server) = Server::start() else { return };
     let source = Arc::default();
     run(async {
-        let [here, there] = [(); 2].map(|()| Process::new(server.tier(), &source));
+        let [here, there] = [(); 2].map(|()| Process::patient(server.tier(), &source));
         here.share("key").await;
         assert_eq!(there.read("key").await, 0);
         server.command(&["CONFIG", "SET", "maxmemory", "1"]);

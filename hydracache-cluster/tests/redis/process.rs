@@ -9,8 +9,8 @@ use hydracache_cluster::RedisTier;
 use hydracache_runtime::{CacheOptions, HydraCache, Tier, TierStatus};
 pub(crate) use test_tools::wait::eventually as until;
 
-/// How long a call of the tier may take.
-pub(crate) const TIMEOUT: Duration = Duration::from_millis(100);
+/// How long a call of the tier may take. On a busy machine, a healthy server can take over 100 ms.
+pub(crate) const TIMEOUT: Duration = Duration::from_millis(500);
 
 /// What the scheduler may add to a timeout. The promise itself is 10 milliseconds.
 pub(crate) const NOISE: Duration = Duration::from_millis(400);

@@ -129,6 +129,11 @@ fn one_of_four_replicas_runs_a_refresh() {
                 until(async || cache.peek("key").unwrap() == Some(round)).await;
             }
             assert_eq!(loads(&caches), round);
+            // The server misses the jump of the clock. A cache that does not know its own record yet would
+            // take that record for a newer one.
+            for cache in &caches {
+                cache.drain(PATIENT).await.unwrap();
+            }
             clock.advance(3 * hour);
         }
     });

@@ -41,7 +41,7 @@ pub(crate) async fn assert_shared(here: &Process, there: &Process) {
         if there.loads.load(Ordering::SeqCst) == loads {
             return;
         }
-        // On a busy machine the server can miss the timeout of 100 ms, and then a load is right.
+        // On a busy machine the server can miss the timeout, and then a load is right.
         assert!(there.status().failures > failures, "the server has answered, but without the value");
         // `there` has the last key in its own memory now.
         key = unique();

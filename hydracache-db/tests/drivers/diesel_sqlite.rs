@@ -173,7 +173,8 @@ async fn a_closure_takes_a_connection_from_a_pool() {
 
     let database = database().unwrap();
     let manager = ConnectionManager::<Conn>::new(database.url());
-    let wait = std::time::Duration::from_millis(50);
+    // The limit also applies to opening the connection, which a busy machine delays.
+    let wait = std::time::Duration::from_secs(2);
     let pool = Pool::builder().max_size(1).connection_timeout(wait).build(manager).unwrap();
     let cache = users();
     let one = || {

@@ -185,8 +185,8 @@ async fn load_timeouts_work_the_same_in_a_typed_cache(eviction: Eviction) {
 }
 
 /// A load that never completes, with a timeout in real time.
-async fn endless(cache: HydraCache) -> CacheResult<u32> {
-    let refresh = RefreshOptions::new().load_timeout(Duration::from_millis(20));
+async fn endless(cache: HydraCache, timeout: Duration) -> CacheResult<u32> {
+    let refresh = RefreshOptions::new().load_timeout(timeout);
     cache.get_or_load_with_refresh("k", plain(), refresh, pending::<io::Result<u32>>).await
 }
 
@@ -195,7 +195,7 @@ fn a_load_timeout_works_in_a_runtime_without_a_time_driver() {
     let runtime = tokio::runtime::Builder::new_current_thread().build().unwrap();
     for eviction in [Eviction::Clock, Eviction::S3Fifo, Eviction::TinyLfu] {
         let cache = crate::support::cache(eviction);
-        let error = runtime.block_on(endless(cache.clone())).unwrap_err();
+        let error = runtime.block_on(endless(cache.clone(), Duration::from_millis(20))).unwrap_err();
         assert_eq!(error.kind(), ErrorKind::LoadTimeout, "{error}");
         assert_eq!(cache.stats().load_timeouts, 1);
     }
@@ -211,7 +211,7 @@ impl Wake for Unpark {
 
 #[test]
 fn a_load_timeout_works_outside_an_async_runtime() {
-    let mut call = pin!(endless(crate::support::cache(Eviction::Clock)));
+    let mut call = pin!(endless(crate::support::cache(Eviction::Clock), Duration::from_millis(20)));
     let waker = Waker::from(Arc::new(Unpark(std::thread::current())));
     let mut context = Context::from_waker(&waker);
     let error = loop {
@@ -229,8 +229,10 @@ fn a_detached_load_times_out_without_a_time_driver() {
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(1).build().unwrap();
     let cache = crate::support::cache(Eviction::Clock);
     let error = runtime.block_on(async {
-        assert!(endless(cache.clone()).now_or_never().is_none());
-        cache.get_or_load("k", plain(), || async { Ok::<_, io::Error>(7_u32) }).await.unwrap_err()
+        // The second call must join within that time, also on a busy machine.
+        assert!(endless(cache.clone(), seconds(3)).now_or_never().is_none());
+        let (waits, load) = (RefreshOptions::new().hedge(false), || async { Ok::<_, io::Error>(7_u32) });
+        cache.get_or_load_with_refresh("k", plain(), waits, load).await.unwrap_err()
     });
     assert_eq!((error.kind(), cache.stats().adopted), (ErrorKind::LoadTimeout, 1));
 }

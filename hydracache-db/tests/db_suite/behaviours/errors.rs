@@ -44,7 +44,8 @@ pub(crate) async fn a_mapping_error_is_reported_and_not_cached<A: Adapter>(suite
 }
 
 pub(crate) async fn an_exhausted_pool_is_reported_and_nothing_is_cached<A: Adapter>(suite: Suite<A>) {
-    let narrow = suite.with_one_connection(Some(Duration::from_millis(100))).await;
+    // The limit also applies to opening the connection, which a busy machine delays.
+    let narrow = suite.with_one_connection(Some(Duration::from_secs(2))).await;
     let held = narrow.take_connection().await;
     let error = narrow.optional(suite.query(1).with_name("load-user"), &by_id(1)).await.unwrap_err();
     is_of_ada(&error, DbErrorKind::PoolExhausted);

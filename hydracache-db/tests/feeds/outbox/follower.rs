@@ -7,6 +7,7 @@ use hydracache_db::{DbCache, DbErrorKind};
 use hydracache_runtime::{AtCommit, CacheInvalidation, CacheOptions, HydraCache};
 use sqlx::Pool;
 use sqlx::pool::PoolOptions;
+use test_tools::wait::until;
 
 use crate::outbox::{Statements, cache, commit, follow, following, is_cached, process, trim};
 
@@ -161,7 +162,15 @@ pub(crate) async fn the_caches_are_invalidated_when_the_outbox_is_unreachable_fo
     pool: Pool<DB>,
 ) {
     let reader = process();
-    let follower = follow(following(&pool, &reader).max_lag(Duration::ZERO)).await;
+    // Without a lag, each statement has only 100 ms. A busy machine can take longer to open the connection.
+    let mut started = None;
+    until("the follower starts", async || {
+        started = following(&pool, &reader).max_lag(Duration::ZERO).start().await.ok();
+        started.is_some()
+    })
+    .await;
+    let follower = started.unwrap();
+    until("it has read the outbox", async || follower.caught_up().await.is_ok()).await;
     cache(&reader, "a").await;
     pool.close().await;
     let error = follower.caught_up().await.unwrap_err();

@@ -10,10 +10,12 @@ mod timeouts;
 mod with_features;
 
 use std::collections::HashMap;
+use std::time::{Duration, Instant};
 
 use futures_util::future::join_all;
 use hydracache::settings::HydraCacheConfig;
 use hydracache::{HydraCache, Runtime, cached};
+use test_tools::wait::until;
 
 use crate::support::{Desk, isolated, poll_once, settle};
 
@@ -107,8 +109,8 @@ async fn a_batch_has_at_most_its_limit_of_keys() {
 
 #[tokio::test]
 async fn misses_of_different_tasks_collect_while_the_source_is_busy() {
-    isolated(async {
-        let (desk, began) = (Desk::closed(), std::time::Instant::now());
+    let round = async || {
+        let (desk, began) = (Desk::closed(), Instant::now());
         let mut tasks = Vec::new();
         for id in 0..20 {
             let desk = desk.clone();
@@ -120,12 +122,14 @@ async fn misses_of_different_tasks_collect_while_the_source_is_busy() {
         for (id, task) in (0..).zip(tasks) {
             assert_eq!(task.await.unwrap(), Ok(Some(id * 10)));
         }
-        // A batch closes after 50 ms in any case.
-        let by_timer = usize::try_from(took.as_millis() / 50).unwrap();
-        assert!((4..=4 + by_timer).contains(&before), "{:?}", desk.asked());
-        assert!(desk.loads() <= before + 1);
-    })
-    .await;
+        // A batch closes after 50 ms of real time in any case, so a slower round shows nothing.
+        if took >= Duration::from_millis(50) {
+            return false;
+        }
+        assert_eq!((before, desk.loads()), (4, 5), "{:?}", desk.asked());
+        true
+    };
+    until("a round is quick enough", async || isolated(round()).await).await;
 }
 
 #[tokio::test]

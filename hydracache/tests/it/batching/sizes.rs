@@ -4,24 +4,28 @@ use std::collections::HashMap;
 use std::time::{Duration, Instant};
 
 use futures_util::future::join_all;
-use hydracache::cached;
+use hydracache::testing::ManualClock;
+use hydracache::{HydraCache, cached};
 
 use super::{BAD, Failed, each, query, rows};
-use crate::support::{Desk, isolated, settle};
+use crate::support::{Desk, isolated, runtime_over, settle};
 
 #[tokio::test]
 async fn one_bad_key_among_500_is_found_by_halving() {
     for position in [0, 249, 499] {
-        isolated(async {
-            let desk = Desk::default();
-            let mut ids = (1_000..1_500).collect::<Vec<_>>();
-            ids[position] = BAD;
-            let found = each(&desk, ids.clone()).await;
-            let failed = ids.into_iter().zip(found).filter_map(|(id, row)| row.is_err().then_some(id));
-            assert_eq!((failed.collect::<Vec<_>>(), rows::stats().oversized_batches), (vec![BAD], 0));
-            assert!(desk.loads() <= 20, "{:?}", desk.asked());
-        })
-        .await;
+        // In real time, the first callers could hedge before a busy machine has polled the last ones.
+        let runtime = runtime_over(HydraCache::local().clock(ManualClock::new()).build());
+        runtime
+            .scope(async {
+                let desk = Desk::default();
+                let mut ids = (1_000..1_500).collect::<Vec<_>>();
+                ids[position] = BAD;
+                let found = each(&desk, ids.clone()).await;
+                let failed = ids.into_iter().zip(found).filter_map(|(id, row)| row.is_err().then_some(id));
+                assert_eq!((failed.collect::<Vec<_>>(), rows::stats().oversized_batches), (vec![BAD], 0));
+                assert!(desk.loads() <= 20, "{:?}", desk.asked());
+            })
+            .await;
     }
 }
 
