@@ -68,6 +68,12 @@ macro_rules! statements {
 }
 statements!(Sqlite, Postgres, MySql);
 
+/// SQLite does not queue its writers, so on a busy machine one of many can wait longer than the default 5 s.
+async fn patient_sqlite(url: &str) -> sqlx::Result<sqlx::SqlitePool> {
+    let options: sqlx::sqlite::SqliteConnectOptions = url.parse()?;
+    Pool::connect_with(options.busy_timeout(std::time::Duration::from_secs(60))).await
+}
+
 /// A new cache, as another process would have.
 fn process() -> DbCache {
     DbCache::new(HydraCache::local().build(), "db").with_outbox()
@@ -117,20 +123,20 @@ async fn trim<DB: Statements>(pool: &Pool<DB>) -> u64 {
 macro_rules! on_each_database {
     ($($tables:ident),+ => $tests:tt) => {$(
         mod $tables {
-            on_each_database!(sqlite: SqlitePool, Some(crate::outbox::servers::sqlite()), $tables, $tests);
-            on_each_database!(postgres: PgPool, crate::outbox::servers::postgres().await.zip(Some(())), $tables, $tests);
-            on_each_database!(mariadb: MySqlPool, crate::outbox::servers::mariadb().await.zip(Some(())), $tables, $tests);
-            on_each_database!(mysql: MySqlPool, crate::outbox::servers::mysql().await.zip(Some(())), $tables, $tests);
+            on_each_database!(sqlite: crate::outbox::patient_sqlite, Some(crate::outbox::servers::sqlite()), $tables, $tests);
+            on_each_database!(postgres: sqlx::PgPool::connect, crate::outbox::servers::postgres().await.zip(Some(())), $tables, $tests);
+            on_each_database!(mariadb: sqlx::MySqlPool::connect, crate::outbox::servers::mariadb().await.zip(Some(())), $tables, $tests);
+            on_each_database!(mysql: sqlx::MySqlPool::connect, crate::outbox::servers::mysql().await.zip(Some(())), $tables, $tests);
         }
     )+};
-    ($name:ident: $pool:ident, $database:expr, $tables:ident, { $($module:ident: $($test:ident),+;)+ }) => {
+    ($name:ident: $connect:path, $database:expr, $tables:ident, { $($module:ident: $($test:ident),+;)+ }) => {
         mod $name {
             $($(
                 #[test]
                 fn $test() {
                     crate::outbox::run(Box::pin(async {
                         let Some((url, _folder)) = $database else { return };
-                        let pool = sqlx::$pool::connect(&url).await.unwrap();
+                        let pool = $connect(&url).await.unwrap();
                         crate::outbox::upgrade::$tables(&pool).await;
                         crate::outbox::$module::$test(pool).await;
                     }));
