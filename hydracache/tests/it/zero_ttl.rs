@@ -287,6 +287,26 @@ async fn expired_states_are_swept_only_after_their_recursion() {
 }
 
 #[test]
+fn an_invalidation_by_another_thread_ends_the_reuse_of_an_expired_state() {
+    #[cached(skip(rates), tags = ["zero.levels"])]
+    fn level(rates: &Rates, left: u8) -> u64 {
+        if left != 6 {
+            return if left == 0 { rates.rate() } else { level(rates, left - 1) };
+        }
+        level(rates, 5);
+        let (cache, loads) = (Runtime::current().default_cache().clone(), level::stats().loads);
+        cache.sweep();
+        assert_eq!((level(rates, 5), level::stats().loads), (0, loads), "the state is reused");
+        rates.rate.store(2, SeqCst);
+        // A write in this thread would make the recursion forget all its states anyway.
+        let write = move || (cache.invalidate_tag("zero.levels").wait_blocking().unwrap(), cache.sweep());
+        std::thread::spawn(write).join().unwrap();
+        level(rates, 5)
+    }
+    with_rates(|rates| assert_eq!(level(rates, 12), 2));
+}
+
+#[test]
 fn a_caller_with_its_own_ttl_is_stored_after_a_state_was_loaded_twice() {
     #[cached(skip(rates))]
     fn ways(rates: &Rates, stairs: u8) -> u64 {
