@@ -55,6 +55,24 @@ async fn shown(gate: Gate, id: u64) -> hydracache::Cached<u64> {
     id.into()
 }
 
+#[cached(name = "adopting.rates", key = "{id}")]
+async fn rates(gate: Gate, id: u64) -> u64 {
+    pass(&gate).await;
+    let rates = [id];
+    tracing::debug!("the first rate is {}", rates[0]);
+    id
+}
+
+/// Only the last level waits.
+#[cached(name = "adopting.crawl", key = "{level}")]
+async fn crawl(gate: Gate, level: u64) -> u64 {
+    if level > 0 {
+        return Box::pin(crawl(gate, level - 1)).await;
+    }
+    pass(&gate).await;
+    level
+}
+
 struct Orders(Gate);
 
 #[cached_impl(name = "adopting.orders")]
@@ -145,6 +163,22 @@ async fn a_load_that_depends_on_its_caller_ends_with_it() {
         assert_eq!(abandoned(orders.lent(1), &g, there, || lent.stats()).await, (0, false));
     };
     runtime.scope(work).await;
+}
+
+#[tokio::test]
+async fn a_variable_in_a_macro_is_not_a_recursion() {
+    let _scope = runtime_over(HydraCache::local().build()).enter();
+    let gate = Arc::new(Semaphore::new(0));
+    let there = || rates::peek(1).is_some();
+    assert_eq!(abandoned(rates(gate.clone(), 1), &gate, there, rates::stats).await, (1, true));
+}
+
+#[tokio::test]
+async fn a_recursion_ends_with_its_caller() {
+    let _scope = runtime_over(HydraCache::local().build()).enter();
+    let gate = Arc::new(Semaphore::new(0));
+    let there = || crawl::peek(0).is_some();
+    assert_eq!(abandoned(crawl(gate.clone(), 3), &gate, there, crawl::stats).await, (0, false));
 }
 
 #[tokio::test]

@@ -1,0 +1,160 @@
+//! The `receiver` of a block is part of every key, whatever the `key` of a method says.
+
+use std::collections::HashMap;
+
+use hydracache::{IgnoreCase, KeySegment, Serialized, cached_impl, invalidates};
+
+use crate::support::isolated_sync;
+
+struct Client {
+    account: String,
+    region: &'static str,
+}
+
+impl Client {
+    fn new(account: &str) -> Self {
+        Self { account: account.to_owned(), region: "north" }
+    }
+
+    fn url(&self, path: &str) -> String {
+        format!("{}/{path}", self.region)
+    }
+}
+
+#[derive(KeySegment)]
+struct Place {
+    account: String,
+    id: u8,
+}
+
+type Method = fn(&Client, u8, &str) -> String;
+
+/// A method for each key, which returns the account that it ran for.
+macro_rules! methods {
+    ($this:ident, $id:ident, $path:ident; $($name:ident($($options:tt)*),)*) => {
+        #[cached_impl(name = "block_receiver.forms", receiver = $this.account)]
+        impl Client {
+            $(#[cached($($options)*)]
+            fn $name(&$this, $id: u8, $path: &str) -> String {
+                let _ = ($id, $path);
+                $this.account.clone()
+            })*
+        }
+
+        const METHODS: &[(&str, Method)] = &[$((stringify!($name), Client::$name)),*];
+    };
+}
+
+methods! { self, id, path;
+    without_a_key(),
+    constant(key = "all", skip(id, path)),
+    template(key = "{id}:{path}"),
+    template_with_a_field(key = "{self.region}:{id}:{path}"),
+    template_with_the_receiver(key = "{self.account}-{id}{path}"),
+    template_with_a_method(key = "{self.account.len()}:{id}:{path}"),
+    tuple(key = (id, path.to_lowercase())),
+    tuple_with_the_receiver(key = (&self.account, id, path)),
+    tuple_with_a_template(key = ("{self.region}/{id}", path)),
+    field(key = self.region, skip(id, path)),
+    method(key = self.url(path), skip(id)),
+    digest(key = (self.account.bytes().fold(0, u8::wrapping_add), id, path)),
+    collected(key = (self.region.split('r').collect::<Vec<_>>(), id, path)),
+    serialized(key = Serialized(&(self.region, id, path))),
+    ignoring_case(key = (IgnoreCase(&self.account), id, path)),
+    own_type(key = Place { account: self.account.clone(), id }, skip(path)),
+    format_with_a_number(key = format!("{}-{id}", self.account), skip(path)),
+    format_with_a_text(key = format!("{}-{path}", self.account), skip(id)),
+    format_without_a_separator(key = format!("{}{id}", self.account), skip(path)),
+    format_that_cuts(key = format!("{:.1}", self.account), skip(id, path)),
+}
+
+/// Few characters, so that many texts could be taken for each other.
+fn text(random: &mut fastrand::Rng) -> String {
+    (0..random.usize(..4)).map(|_| ['a', 'A', '1', '-', ':'][random.usize(..5)]).collect()
+}
+
+#[test]
+fn two_receivers_never_share_an_entry() {
+    let mut shared = HashMap::new();
+    for (name, method) in METHODS {
+        let mut random = fastrand::Rng::with_seed(7);
+        isolated_sync(|| {
+            for _ in 0..1500 {
+                let client = Client::new(&text(&mut random));
+                let answer = method(&client, [1, 11][random.usize(..2)], &text(&mut random));
+                if answer != client.account {
+                    shared.insert(name, (client.account, answer));
+                }
+            }
+        });
+    }
+    assert!(shared.is_empty(), "{shared:#?}");
+}
+
+#[test]
+#[deny(deprecated)]
+fn keys_that_contain_the_receiver_are_those_of_earlier_releases() {
+    let client = Client::new("ida");
+    let keys = isolated_sync(|| {
+        [
+            Client::template_cache().key(&client, 7, "x"),
+            Client::template_with_the_receiver_cache().key(&client, 7, "x"),
+            Client::tuple_with_the_receiver_cache().key(&client, 7, "x"),
+            Client::format_with_a_number_cache().key(&client, 7),
+            Client::shared_cache().key(&client),
+        ]
+    });
+    let keys = keys.each_ref().map(|key| key.as_str().split_once(':').unwrap().1);
+    assert_eq!(keys, ["ida:7:x", "ida-7:x", "ida:7:x", "ida-7", "north"]);
+}
+
+#[cached_impl(name = "block_receiver.cures", receiver = self.account)]
+#[deny(deprecated)]
+impl Client {
+    #[cached(receiver = skip, key = self.region)]
+    fn shared(&self) -> String {
+        self.account.clone()
+    }
+
+    #[cached(receiver = self.account, key = self.region)]
+    fn own(&self) -> String {
+        self.account.clone()
+    }
+
+    #[invalidates(Self::shared(self), Self::own(self))]
+    fn change(&self) {
+        let _ = self;
+    }
+}
+
+#[test]
+fn both_fixes_that_the_warning_names_work() {
+    isolated_sync(|| {
+        let [ida, tom] = ["ida", "tom"].map(Client::new);
+        assert_eq!([ida.shared(), tom.shared(), ida.own(), tom.own()], ["ida", "ida", "ida", "tom"]);
+        tom.change();
+        assert_eq!(Client::shared_cache().peek(&ida), None);
+        assert_eq!(Client::own_cache().peek(&tom), None);
+        assert_eq!(Client::own_cache().peek(&ida).as_deref(), Some("ida"));
+    });
+}
+
+struct Session(&'static str);
+
+#[cached_impl(name = "block_receiver.session", receiver = self.account())]
+impl Session {
+    #[cached(key = self.0)]
+    fn account(&self) -> usize {
+        self.0.len()
+    }
+
+    #[cached]
+    fn order(&self, id: usize) -> usize {
+        100 * self.account() + id
+    }
+}
+
+#[test]
+fn the_method_that_computes_the_receiver_does_not_call_itself() {
+    assert_eq!(isolated_sync(|| ["ida", "anna"].map(|login| Session(login).order(7))), [307, 407]);
+}
