@@ -44,7 +44,7 @@ impl Slot {
     /// `latest` has had.
     fn record(&self, now: Tick) {
         let new = now.raw().saturating_add(1);
-        let _ = self.latest.fetch_update(Ordering::SeqCst, Ordering::SeqCst, |known| {
+        let _ = self.latest.try_update(Ordering::SeqCst, Ordering::SeqCst, |known| {
             // Concurrent writers may arrive out of order. The earlier of the two times goes to `previous`.
             if known != new {
                 self.previous.fetch_max(known.min(new), Ordering::SeqCst);

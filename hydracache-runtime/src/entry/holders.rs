@@ -51,7 +51,7 @@ impl Holders {
             let is_at_same_position = state & !TABLES == position;
             if is_first_holder || is_at_same_position { Some(state | position | bit(table)) } else { None }
         };
-        self.0.fetch_update(Ordering::AcqRel, Ordering::Acquire, add).is_ok()
+        self.0.try_update(Ordering::AcqRel, Ordering::Acquire, add).is_ok()
     }
 
     /// Tells where to release a removed entry: returns a test of whether a table may hold it, and its

@@ -229,7 +229,7 @@ struct Hasty {
 
 impl Hasty {
     fn may_panic(&self) {
-        let left = self.panics.fetch_update(Ordering::SeqCst, Ordering::SeqCst, |left| left.checked_sub(1));
+        let left = self.panics.try_update(Ordering::SeqCst, Ordering::SeqCst, |left| left.checked_sub(1));
         assert!(left.is_err(), "this call panics before it returns a future");
     }
 }
