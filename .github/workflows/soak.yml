@@ -18,7 +18,6 @@ env:
   HYDRACACHE_COMMITS: "20000"
   HYDRACACHE_PRESSURE_READS: "1000000"
   HYDRACACHE_TIER_READS: "5000000"
-  HYDRACACHE_SIMULATIONS: "1000000"
   HYDRACACHE_SEED: ${{ github.run_number }}000000
 
 jobs:
@@ -54,4 +53,7 @@ jobs:
         with:
           init-shell: none
       - run: git config --global --add safe.directory "$PWD" && apt-get update && rustup component add clippy
+      # The part `quick` has the simulations too, but does not optimise them.
+      - if: matrix.part == 'simulator'
+        run: echo HYDRACACHE_SIMULATIONS=1000000 >> "$GITHUB_ENV"
       - run: cargo xtask soak --install --times 10 ${{ matrix.part }}

@@ -1,10 +1,12 @@
 //! The libraries that cargo has built, for programs that a task compiles with rustc.
 
+use std::collections::BTreeSet;
 use std::fs::File;
 use std::io::Read as _;
 use std::process::{Command, Stdio};
 
 use anyhow::Context as _;
+use cargo_metadata::camino::Utf8Path;
 use cargo_metadata::{Artifact, Message, Metadata, NodeDep};
 
 use crate::workspace;
@@ -25,7 +27,7 @@ impl Libraries {
     pub(crate) fn after(mut build: Command, metadata: &Metadata) -> anyhow::Result<Self> {
         build.args(["--quiet", "--message-format=json-render-diagnostics"]).stderr(Stdio::inherit());
         let messages = workspace::output(&mut build).context("cannot build the libraries")?;
-        let mut search_flags = vec![format!("-Ldependency={}/debug/deps", metadata.target_directory)];
+        let mut search_flags = Vec::new();
         let mut artifacts = Vec::new();
         for message in Message::parse_stream(messages.as_bytes()) {
             match message? {
@@ -36,6 +38,7 @@ impl Libraries {
                 _ => {}
             }
         }
+        search_flags.extend(directories(&artifacts).iter().map(|path| format!("-Ldependency={path}")));
         let linked = linked_by_members(&artifacts, metadata)?;
         Ok(Self { search_flags, artifacts, linked })
     }
@@ -53,6 +56,15 @@ impl Libraries {
         });
         Some(format!("--extern={}={}", dependency.name, libraries.max()?.2))
     }
+}
+
+/// The directories of all libraries. Depending on its version, cargo puts them into one, or each into its
+/// own.
+fn directories(artifacts: &[Artifact]) -> BTreeSet<&Utf8Path> {
+    let libraries = artifacts
+        .iter()
+        .filter(|artifact| artifact.executable.is_none() && !artifact.target.is_custom_build());
+    libraries.flat_map(|artifact| &artifact.filenames).filter_map(|file| file.parent()).collect()
 }
 
 fn linked_by_members(artifacts: &[Artifact], metadata: &Metadata) -> anyhow::Result<String> {

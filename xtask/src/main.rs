@@ -88,6 +88,6 @@ fn run(task: Task) -> anyhow::Result<()> {
         Task::BuildTime { check: true, .. } => build_time::check(),
         Task::BuildTime { memoize: true, .. } => build_time::memoize::compare(),
         Task::BuildTime { .. } => build_time::run(),
-        Task::Package { name } => package::write(&name),
+        Task::Package { name, repository } => package::write(&name, repository.as_deref()),
     }
 }

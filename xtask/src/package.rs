@@ -17,7 +17,11 @@ use crate::workspace;
 
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 
-pub(crate) fn write(name: &str) -> anyhow::Result<()> {
+pub(crate) fn write(name: &str, repository: Option<&str>) -> anyhow::Result<()> {
+    let repository = repository.context(
+        "the packages have no repository, so crates.io would drop the links and pictures of the README: add \
+         `--repository URL`",
+    )?;
     let (root, target) = (workspace::root(), workspace::target()?);
     let published = workspace::members(&root)?.into_iter().filter(|package| package.publish.is_none());
     let crates: Vec<String> = published.map(|package| package.name.clone()).collect();
@@ -35,6 +39,7 @@ pub(crate) fn write(name: &str) -> anyhow::Result<()> {
         let copy = folder.join(name.of(own));
         unpack(&target.join(format!("package/{own}-{VERSION}.crate")), &copy)?;
         edit(&copy.join("Cargo.toml"), |text| renamed_manifest(text, own, &crates, &name))?;
+        edit(&copy.join("Cargo.toml"), |text| with_repository(text, repository))?;
         edit(&copy.join("README.md"), without_advice_to_clone)?;
         for page in workspace::files(&copy, "md")?.into_iter().chain([copy.join("src/lib.rs")]) {
             edit(&page, |text| Ok(with_published_dependencies(text, &crates, &name)))?;
@@ -89,6 +94,11 @@ fn renamed_manifest(text: &str, own: &str, crates: &[String], name: &Name) -> an
     Ok(text)
 }
 
+fn with_repository(manifest: &str, repository: &str) -> anyhow::Result<String> {
+    let (before, after) = manifest.split_once("\n[package]\n").context("it has no table `package`")?;
+    Ok(format!("{before}\n[package]\nrepository = {repository:?}\n{after}"))
+}
+
 /// Removes the text between the heading and the manifest, which says that the crate is not on crates.io.
 fn without_advice_to_clone(readme: &str) -> anyhow::Result<String> {
     let (before, rest) = readme.split_once("\n## Install\n").context("it has no section `Install`")?;
@@ -109,6 +119,12 @@ fn with_published_dependencies(page: &str, crates: &[String], name: &Name) -> St
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn packages_without_a_repository_are_refused() {
+        let error = write("memo", None).unwrap_err().to_string();
+        assert!(error.contains("links and pictures") && error.contains("--repository"), "{error}");
+    }
 
     #[test]
     fn the_readme_of_a_package_installs_that_package() {

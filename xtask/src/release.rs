@@ -13,8 +13,12 @@ use crate::workspace::{self, output};
 pub(crate) const RELEASES: &[&str] = &[
     "f0551b1", "f41efbd", "ef48b14", "1ec29d25", "976df31d", "a0119037", "d62a13fe", "c446e556", "b4d9adba",
     "73a42aca", "98ca81bb", "7562562d", "e8f3253d", "0bf9c706", "875521cd", "c93e173c", "010404b0",
-    "6e64cd7b", "eef7d408", "5228c9d0",
+    "6e64cd7b", "eef7d408", "5228c9d0", "82994dc6",
 ];
+
+/// The file that is written last. A directory proves nothing: the cache of a CI service deletes files, and
+/// keeps their directories.
+const COMPLETE: &str = ".unpacked";
 
 /// Fails unless git has each release. A shallow clone or a source archive has none.
 pub(crate) fn ensure_history() -> anyhow::Result<()> {
@@ -25,7 +29,7 @@ pub(crate) fn ensure_history() -> anyhow::Result<()> {
 pub(crate) fn unpack(commit: &str) -> anyhow::Result<PathBuf> {
     let id = short_id(commit)?;
     let folder = workspace::target()?.join("releases").join(&id);
-    if !folder.exists() {
+    if !folder.join(COMPLETE).exists() {
         let scratch = extract(&id, ".", &folder)?;
         // Cargo knows a package by its version and its path in the workspace. With a version of its own, the
         // release shares the compiled dependencies in the target folder, but none of our crates.
@@ -37,7 +41,7 @@ pub(crate) fn unpack(commit: &str) -> anyhow::Result<PathBuf> {
             &manifest,
             text.replacen(version, &format!("{}+{id}\"", version.trim_end_matches('"')), 1),
         )?;
-        fs::rename(scratch.path().join("source"), &folder)?;
+        complete(&scratch, &folder)?;
     }
     Ok(folder)
 }
@@ -45,9 +49,9 @@ pub(crate) fn unpack(commit: &str) -> anyhow::Result<PathBuf> {
 /// Unpacks only the package `examples` of a commit, unless it is there. Returns the folder of that package.
 pub(crate) fn unpack_examples(commit: &str, target: &Path) -> anyhow::Result<PathBuf> {
     let folder = target.join("earlier-examples").join(commit);
-    if !folder.exists() {
+    if !folder.join(COMPLETE).exists() {
         let scratch = extract(commit, "examples", &folder)?;
-        fs::rename(scratch.path().join("source"), &folder)?;
+        complete(&scratch, &folder)?;
     }
     Ok(folder.join("examples"))
 }
@@ -60,8 +64,7 @@ fn short_id(commit: &str) -> anyhow::Result<String> {
     })
 }
 
-/// Writes a path of a commit into `source`, in a temporary folder next to the destination. The caller renames
-/// it, so that an interrupted run does not leave half of a release behind.
+/// Writes a path of a commit into `source`, in a temporary folder next to the destination.
 fn extract(commit: &str, path: &str, destination: &Path) -> anyhow::Result<TempDir> {
     let parent = destination.parent().context("the destination has no parent")?;
     fs::create_dir_all(parent)?;
@@ -70,6 +73,15 @@ fn extract(commit: &str, path: &str, destination: &Path) -> anyhow::Result<TempD
     output(git().args(["archive", "--prefix=source/", "--output"]).arg(&archive).args([commit, path]))?;
     output(Command::new("tar").arg("-xf").arg(&archive).current_dir(scratch.path()))?;
     Ok(scratch)
+}
+
+/// Replaces the destination with what [`extract`] has written.
+fn complete(scratch: &TempDir, destination: &Path) -> anyhow::Result<()> {
+    if destination.exists() {
+        fs::remove_dir_all(destination)?;
+    }
+    fs::rename(scratch.path().join("source"), destination)?;
+    Ok(fs::write(destination.join(COMPLETE), "")?)
 }
 
 /// Copies a folder that has only files.
@@ -108,6 +120,17 @@ mod tests {
         let rows = changelog.lines().rev().filter(|line| line.ends_with("| ✓ |"));
         let marked: Vec<_> = rows.filter_map(|row| row.split('`').nth(1)).collect();
         assert_eq!(marked, RELEASES);
+    }
+
+    #[test]
+    fn directories_without_their_files_are_unpacked_again() {
+        // A source archive has no commit. `.ci/run` fails there.
+        if short_id("HEAD").is_err() {
+            return;
+        }
+        let target = tempfile::tempdir().unwrap();
+        fs::create_dir_all(target.path().join("earlier-examples/HEAD/examples/src")).unwrap();
+        assert!(unpack_examples("HEAD", target.path()).unwrap().join("Cargo.toml").exists());
     }
 
     #[test]

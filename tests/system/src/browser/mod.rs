@@ -1,7 +1,9 @@
 //! A browser with the page of the actuator, or of the sandbox.
 
 use std::io::{BufRead, BufReader};
+use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
+use std::sync::LazyLock;
 use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
@@ -16,6 +18,15 @@ const PAUSE: Duration = Duration::from_millis(20);
 
 /// Whether the list of functions is there, a view of the sandbox, or a view of several caches.
 const LOADED: &str = "document.querySelector('tbody tr, .lab-heading, h1.title ~ h1.title')";
+
+/// The target directory. Cargo gives a library no `CARGO_TARGET_TMPDIR`, and the place of a test program
+/// depends on its version.
+static TARGET: LazyLock<PathBuf> = LazyLock::new(|| {
+    let mut cargo = Command::new(env!("CARGO"));
+    cargo.args(["metadata", "--no-deps", "--format-version=1"]).current_dir(env!("CARGO_MANIFEST_DIR"));
+    let metadata: Value = serde_json::from_slice(&cargo.output().unwrap().stdout).unwrap();
+    metadata["target_directory"].as_str().unwrap().into()
+});
 
 /// Collects the timers that end a message, instead of starting them. Their ids are negative.
 const HOLD_MESSAGES: &str = "
@@ -190,9 +201,7 @@ impl Browser {
 
     /// Keeps a picture of the page in the folder `tmp/page` of the target folder.
     pub async fn keep_picture(&self, name: &str) {
-        // Cargo gives a library no `CARGO_TARGET_TMPDIR`. Test programs are in `target/PROFILE/deps`.
-        let program = std::env::current_exe().unwrap();
-        let folder = program.ancestors().nth(3).unwrap().join("tmp/page");
+        let folder = TARGET.join("tmp/page");
         std::fs::create_dir_all(&folder).unwrap();
         self.driver.screenshot(&folder.join(format!("{name}.png"))).await.unwrap();
     }
