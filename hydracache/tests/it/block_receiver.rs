@@ -1,5 +1,7 @@
 //! The `receiver` of a block is part of every key, whatever the `key` of a method says.
 
+#![forbid(deprecated)]
+
 use std::collections::HashMap;
 
 use hydracache::{IgnoreCase, KeySegment, Serialized, cached_impl, invalidates};
@@ -92,7 +94,6 @@ fn two_receivers_never_share_an_entry() {
 }
 
 #[test]
-#[deny(deprecated)]
 fn keys_that_contain_the_receiver_are_those_of_earlier_releases() {
     let client = Client::new("ida");
     let keys = isolated_sync(|| {
@@ -109,7 +110,6 @@ fn keys_that_contain_the_receiver_are_those_of_earlier_releases() {
 }
 
 #[cached_impl(name = "block_receiver.cures", receiver = self.account)]
-#[deny(deprecated)]
 impl Client {
     #[cached(receiver = skip, key = self.region)]
     fn shared(&self) -> String {
@@ -157,4 +157,38 @@ impl Session {
 #[test]
 fn the_method_that_computes_the_receiver_does_not_call_itself() {
     assert_eq!(isolated_sync(|| ["ida", "anna"].map(|login| Session(login).order(7))), [307, 407]);
+}
+
+struct Shop {
+    tenant: u64,
+    zone: u8,
+}
+
+#[cached_impl(name = "block_receiver.shop", receiver = (self.tenant, Self::plan(self), user))]
+impl Shop {
+    /// Gets only the first part of the receiver.
+    #[cached(key = self.zone)]
+    fn plan(&self) -> u64 {
+        self.tenant
+    }
+
+    #[cached(key = self.zone)]
+    fn price(&self, user: u64) -> u64 {
+        self.tenant + user
+    }
+
+    #[cached(bulk = users, entries = Self::price(self, *users))]
+    fn prices(&self, users: &[u64]) -> HashMap<u64, u64> {
+        users.iter().map(|user| (*user, self.tenant + user)).collect()
+    }
+}
+
+#[test]
+fn a_method_gets_the_parts_of_the_receiver_that_it_can_evaluate() {
+    isolated_sync(|| {
+        let shops = [1, 2].map(|tenant| Shop { tenant, zone: 0 });
+        assert_eq!(shops.each_ref().map(Shop::plan), [1, 2]);
+        assert_eq!(shops.each_ref().map(|shop| shop.prices(&[10])[&10]), [11, 12]);
+        assert_eq!(Shop::price_cache().peek(&shops[1], 10), Some(12));
+    });
 }

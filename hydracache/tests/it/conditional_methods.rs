@@ -59,7 +59,7 @@ fn the_receiver_the_ttl_and_the_tags_of_the_block_apply() {
     assert_eq!([orders.off(), orders.off()], [9, 10]);
 }
 
-struct Earlier(AtomicU64);
+struct Earlier(AtomicU64, u8);
 
 // The tag of the block needs an `id`. In 0.1.33, `count` did not get that tag, and compiled.
 #[expect(deprecated, reason = "the block warns that its options do not apply")]
@@ -68,11 +68,16 @@ mod conflict {
 
     use super::{Earlier, SeqCst};
 
-    #[cached_impl(receiver = skip, tags = ["order:{id}"])]
+    #[cached_impl(receiver = self.1, tags = ["order:{id}"])]
     impl Earlier {
         #[cfg_attr(test, cached(name = "cfg_attr.count", receiver = skip))]
         pub(super) fn count(&self) -> u64 {
             self.0.fetch_add(1, SeqCst)
+        }
+
+        #[cfg_attr(test, cached(name = "cfg_attr.account", key = self.1 / 10))]
+        pub(super) fn account(&self) -> u8 {
+            self.1
         }
     }
 }
@@ -93,7 +98,8 @@ impl Earlier {
 #[test]
 fn programs_of_earlier_releases_keep_working() {
     let _scope = runtime_over(HydraCache::local().build()).enter();
-    let earlier = Earlier(AtomicU64::new(0));
+    let earlier = Earlier(AtomicU64::new(0), 1);
+    assert_eq!([earlier.account(), Earlier(AtomicU64::new(0), 2).account()], [1, 2]);
     assert_eq!([earlier.count(), earlier.count(), earlier.sum(), earlier.sum()], [0, 0, 1, 1]);
     assert_eq!((Earlier::double(2), Earlier::double_cache().stats().loads), (4, 1));
 }

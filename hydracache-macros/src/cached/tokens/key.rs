@@ -461,7 +461,7 @@ fn whole(expr: &Expr) -> Option<&Ident> {
     }
 }
 
-pub(super) fn root(expr: &Expr) -> Option<&Ident> {
+pub(crate) fn root(expr: &Expr) -> Option<&Ident> {
     match expr {
         Expr::Path(path) => path.path.get_ident(),
         Expr::Field(field) => root(&field.base),
