@@ -265,3 +265,18 @@ fn memoized_functions_have_their_own_instruments() {
     let expected = [("cache.hit", 4), ("cache.load", 3), ("cache.evicted", 2), ("size", 1)];
     assert_eq!(found, expected.map(|(name, value)| (name.to_owned(), value)).into());
 }
+
+#[cached]
+fn unnamed() {}
+
+#[test]
+fn a_span_shows_the_path_of_a_function_without_escapes() {
+    let (runtime, exporter) = (runtime(), InMemorySpanExporter::default());
+    let provider = SdkTracerProvider::builder().with_simple_exporter(exporter.clone()).build();
+    let layer = tracing_opentelemetry::layer().with_tracer(provider.tracer("test"));
+    tracing::subscriber::with_default(tracing_subscriber::registry().with(layer), || {
+        runtime.sync_scope(unnamed)
+    });
+    let span = exporter.get_finished_spans().unwrap().remove(0);
+    assert!(span.attributes.iter().any(|pair| pair.value == Value::from("telemetry::unnamed@0")), "{span:?}");
+}

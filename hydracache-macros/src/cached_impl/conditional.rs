@@ -72,7 +72,8 @@ pub(super) fn refuse(
     quote!(#(#conditions)* const _: () = { #report };)
 }
 
-/// Adds the receiver of the block, if the key lacks it. Otherwise one instance would get the values of another.
+/// Adds the receiver of the block, if the key lacks it. Otherwise one instance would get the values of
+/// another.
 fn with_receiver(mut cached: Attribute, args: &Args) -> Attribute {
     if let (Meta::List(list), Some(Receiver::Expr(receiver)), true) =
         (&mut cached.meta, &args.receiver, args.was_shared)

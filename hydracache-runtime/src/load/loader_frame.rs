@@ -57,7 +57,7 @@ impl LoaderFrame {
         let span = tracing::info_span!(
             "cache.load",
             cache.name = claim.engine.config().name,
-            cache.namespace = claim.tags.namespace_name(),
+            cache.namespace = crate::base::error::unescaped(claim.tags.namespace_name()),
             otel.status_code = tracing::field::Empty,
         );
         if !span.is_disabled() {

@@ -78,19 +78,21 @@ pub(crate) struct Partitions {
 }
 
 impl Partitions {
-    /// Adds a partition, unless the namespace has one.
-    pub(crate) fn add(&self, namespace: &str, size: Size) {
+    /// Adds a partition, unless the namespace has one. Returns whether it had none.
+    pub(crate) fn add(&self, namespace: &str, size: Size) -> bool {
         let buckets = self.buckets.get_or_init(|| Box::new([const { OnceBox::new() }; BUCKETS]));
         let mut place = &buckets[usize::from(Key::Text(namespace).namespace_print())];
         // The first free place of the bucket gets the new partition. If another thread fills that place
         // first with another namespace, the search goes on behind it.
         loop {
+            let mut is_new = false;
             let there = place.get_or_init(|| {
                 self.any_is_in_bytes.fetch_or(size.is_in_bytes(), Ordering::Relaxed);
+                is_new = true;
                 Box::new(Partition::new(namespace, size))
             });
             if *there.namespace == *namespace {
-                return;
+                return is_new;
             }
             place = &there.next;
         }

@@ -29,7 +29,7 @@ mod list;
 pub use case::Problem;
 pub use finding::Finding;
 pub(crate) use finding::finding;
-pub(crate) use incidents::{Incidents, QUIET};
+pub(crate) use incidents::{Case, Incidents, QUIET};
 pub(crate) use kinds::Harm;
 pub use kinds::ProblemKind;
 pub use list::Problems;

@@ -16,7 +16,8 @@ const FAR_FUTURE: Duration = Duration::from_secs(100 * 365 * 24 * 60 * 60);
 ///
 /// Under `#[tokio::test(start_paused = true)]`, expiry, hedges and timeouts then pass together with the
 /// `sleep` and `timeout` of the test, and a test of an hour takes no time. `start_paused` needs tokio's
-/// `test-util` feature.
+/// `test-util` feature. A deadline that is a `tokio::time::Instant` follows that time too, but one from `std`
+/// does not.
 ///
 /// ```
 /// # use hydracache_runtime as hydracache;

@@ -207,4 +207,9 @@ async fn stale_values_that_only_the_tier_has_are_refreshed_through_the_queue() {
         assert!(desk.most_at_once() <= most);
     }
     assert_eq!([row::stats(), soft::stats()].map(|stats| stats.deferred_loads), [6, 2]);
+    assert_eq!(
+        [row::stats(), soft::stats()].map(|stats| stats.requests()),
+        [10, 10],
+        "each call counts once"
+    );
 }

@@ -59,6 +59,7 @@ mod reference_cluster;
 mod reference_events;
 mod refresh_queue;
 mod renewing;
+mod reports;
 mod returned_futures;
 mod row_tags;
 mod secret_arguments;

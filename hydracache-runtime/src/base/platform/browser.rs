@@ -56,6 +56,12 @@ pub(crate) fn wall_clock() -> SystemTime {
     web_time::SystemTime::now().to_std()
 }
 
+/// The present, by the clock that a deadline of this type follows. A test can pause that of tokio.
+#[allow(clippy::extra_unused_type_parameters, reason = "a browser has one clock")]
+pub(crate) fn now_for<Deadline>() -> Instant {
+    Instant::now()
+}
+
 /// There are no environment variables.
 pub(crate) fn variables() -> impl Iterator<Item = (OsString, OsString)> {
     std::iter::empty()

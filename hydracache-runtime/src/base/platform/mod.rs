@@ -13,7 +13,7 @@ use browser as this_platform;
 #[cfg(not(all(target_family = "wasm", target_os = "unknown")))]
 use native as this_platform;
 pub(crate) use this_platform::{
-    EventLoop, Handle, Instant, MaybeSend, Sendable, sendable, variables, wall_clock,
+    EventLoop, Handle, Instant, MaybeSend, Sendable, now_for, sendable, variables, wall_clock,
 };
 
 /// Whether the program runs in a browser, or in another host of JavaScript such as Node.js.

@@ -12,6 +12,16 @@ pub(crate) fn wall_clock() -> SystemTime {
     SystemTime::now()
 }
 
+#[allow(clippy::extra_unused_type_parameters, reason = "only tests pause the time")]
+pub(crate) fn now_for<Deadline>() -> Instant {
+    // A `TypeId` would exclude deadlines that borrow.
+    #[cfg(feature = "test-util")]
+    if std::any::type_name::<Deadline>() == std::any::type_name::<tokio::time::Instant>() {
+        return tokio::time::Instant::now().into_std();
+    }
+    Instant::now()
+}
+
 pub(crate) type Sendable<T> = T;
 
 /// A macro, because a function would be compiled for each cached function.

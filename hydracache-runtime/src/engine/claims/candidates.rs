@@ -66,8 +66,7 @@ impl Engine {
             }
             Next::AskAt(until) => {
                 let load = candidates.wait(slot, claim, request, place);
-                let is_usable = candidates.are_usable;
-                FlightStart::Waits(Wait { load, is_usable, until, is_deferred: caller.lacks_permit })
+                FlightStart::Waits(Wait { load, until, is_deferred: caller.lacks_permit })
             }
             Next::TakeStale => FlightStart::TakesStale,
             Next::SoftTimeout => FlightStart::SoftTimeout,

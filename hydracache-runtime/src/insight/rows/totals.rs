@@ -2,7 +2,7 @@
 
 use std::sync::atomic::Ordering;
 
-use crate::event::{CacheStats, Counters, MissReason};
+use crate::event::{CacheStats, Count, Counters, MissReason};
 
 /// What the calls of a function did. The difference of two totals describes the time between them.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -61,9 +61,7 @@ impl Totals {
             primary_loads: stats.primary_loads,
             bulk_queries: stats.bulk_queries,
             bulk_keys: stats.bulk_keys,
-            failures: stats.load_failures.saturating_sub(stats.expected_errors)
-                + stats.load_panics
-                + stats.load_timeouts,
+            failures: counters.sum(Count::UnexpectedError) + stats.load_panics + stats.load_timeouts,
             ..Self::default()
         };
         if let Some(profile) = counters.profile() {
@@ -122,7 +120,6 @@ impl Totals {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::event::Count;
 
     #[test]
     fn totals_count_each_call_once() {

@@ -189,7 +189,7 @@ impl Leader {
             return self.with_age(Arc::clone(entry), Source::Tier);
         }
         track_stale(entry);
-        self.claim.count(Count::StaleServed);
+        self.claim.count(Count::StaleAnswer);
         self.claim.emit(CacheEventKind::StaleServed, Some(entry));
         self.with_age(Arc::clone(entry), Source::Stale)
     }

@@ -25,4 +25,5 @@ mod samples;
 mod savings;
 mod server;
 mod warnings;
+mod weather;
 mod writes;

@@ -3,15 +3,17 @@
 #![allow(clippy::float_cmp, reason = "the numbers are whole")]
 
 use std::collections::HashSet;
+use std::time::Duration;
 
 use hydracache::actuator::HydraCacheActuator;
+use hydracache::testing::ManualClock;
 use hydracache::{CacheOptions, HydraCache, HydraCacheRegistry};
 use hydracache_runtime::insight::Insight;
 use prometheus_parse::{Sample, Scrape, Value};
 
 use super::client::{Client, Shelf, Shop, change_price, price};
 
-async fn scrape(client: &Client) -> Vec<Sample> {
+pub(crate) async fn scrape(client: &Client) -> Vec<Sample> {
     let (_, text) = client.get_text("/metrics").await;
     // The parser leaves out lines that it does not understand.
     // It makes one sample of all buckets of a histogram.
@@ -102,6 +104,61 @@ async fn the_dashboard_uses_metrics_that_exist() {
         .await;
 }
 
+#[hydracache::cached(name = "metrics.page", skip(cache, clock), cache = cache)]
+fn page(cache: &HydraCache, clock: &ManualClock, id: u8) -> u8 {
+    clock.advance(Duration::from_millis(150));
+    id
+}
+
+/// The samples after 100 loads of 150 ms, in a cache that the call chooses.
+async fn samples_of_pages(client: &Client, shelf: &Shelf) -> Vec<Sample> {
+    (0..100).for_each(|id| _ = page(shelf.runtime.default_cache(), &shelf.clock, id));
+    let mut samples = scrape(client).await;
+    samples.retain(|sample| sample.labels.get("function") == Some("metrics.page"));
+    samples
+}
+
+#[tokio::test]
+async fn the_dashboard_shows_a_function_that_chooses_its_cache() {
+    let shelf = Shelf::new(100);
+    shelf
+        .with(async |client| {
+            let dashboard = client.get_text("/grafana.json").await.1;
+            let mut shown = 0;
+            for sample in samples_of_pages(&client, &shelf).await {
+                assert_eq!(sample.labels.get("cache").unwrap_or_default(), "");
+                for selector in dashboard.split(&sample.metric).skip(1) {
+                    // In Prometheus, the empty alternative matches a series without the label.
+                    let matcher = selector.split_once('{').unwrap().1;
+                    assert!(matcher.starts_with(r#"cache=~\"$cache|\""#), "{}", sample.metric);
+                    shown += 1;
+                }
+            }
+            assert!(shown >= 6, "{shown}");
+        })
+        .await;
+}
+
+#[tokio::test]
+async fn a_percentile_from_the_buckets_is_less_than_twice_the_load_time() {
+    let shelf = Shelf::new(100);
+    shelf
+        .with(async |client| {
+            let samples = samples_of_pages(&client, &shelf).await;
+            let is_histogram = |sample: &&Sample| sample.metric == "hydracache_load_duration_seconds";
+            let Value::Histogram(buckets) = &samples.iter().find(is_histogram).unwrap().value else {
+                panic!()
+            };
+            let limit = buckets.iter().find(|bucket| bucket.count >= 95.0).unwrap().less_than;
+            assert!((0.15..0.3).contains(&limit), "{limit}");
+            for exponent in (13..=35).step_by(2) {
+                let earlier = 2_f64.powi(exponent) / 1e9;
+                assert!(buckets.iter().any(|bucket| bucket.less_than == earlier), "{earlier} is gone");
+            }
+        })
+        .await;
+}
+
 #[hydracache::cached(
     name = "metrics.stock",
     key = "in_stock:{id}",
@@ -114,7 +171,7 @@ async fn stock(id: u8) -> u8 {
 
 #[tokio::test]
 async fn a_used_up_budget_is_counted_and_shown() {
-    let (shelf, minute) = (Shelf::new(100), std::time::Duration::from_mins(1));
+    let (shelf, minute) = (Shelf::new(100), Duration::from_mins(1));
     let read_all = async || {
         for id in 0..10 {
             stock(id).await;

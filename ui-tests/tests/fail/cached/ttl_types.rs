@@ -16,4 +16,18 @@ mod ttl_of_another_type {
     }
 }
 
+mod ttl_is_an_option {
+    struct Provider {
+        ttl: Option<std::time::Duration>,
+    }
+
+    #[hydracache::cached_impl(receiver = skip)]
+    impl Provider {
+        #[cached(ttl = self.ttl)]
+        async fn flag(&self) -> bool {
+            true
+        }
+    }
+}
+
 fn main() {}
