@@ -155,3 +155,25 @@ async fn a_write_to_all_rows_of_a_parent_spares_the_other_parents() {
     assert!(player::peek(1, 1).is_none() && players::peek(1).is_none() && everybody::peek().is_none());
     assert!(player::peek(2, 2).is_some() && players::peek(2).is_some());
 }
+
+#[hydracache::test]
+async fn a_tag_in_lower_case_on_the_read_and_the_write_matches_each_spelling() {
+    #[cached(key = email.to_lowercase(), skip(row), tags = ["account:{email.to_lowercase()}"])]
+    fn plan(row: &AtomicU32, email: &str) -> u32 {
+        row.load(SeqCst)
+    }
+
+    #[invalidates(tags = ["account:{email.to_lowercase()}"])]
+    fn upgrade(row: &AtomicU32, email: &str) {
+        row.fetch_add(1, SeqCst);
+    }
+
+    let row = AtomicU32::new(0);
+    for read in ["Ida@shop.example", "ida@shop.example"] {
+        for written in ["Ida@shop.example", "ida@shop.example"] {
+            let before = plan(&row, read);
+            upgrade(&row, written);
+            assert_eq!(plan(&row, read), before + 1, "{read} after {written}");
+        }
+    }
+}

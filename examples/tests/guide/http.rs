@@ -13,6 +13,10 @@ an expired page: 408                                300        1
 an expired page: 429                                300        1
 an expired page: 500                                300        1
 an expired page: 403                                300        1
+an expired page: 404                                300        1
+an expired page: silence, callers wait 2 s          288        3
+a new page: 429                                       0       60
+a new page: answers take 3 s, callers wait 2 s      293        2
 an expired user: healthy                            300        1
 an expired user: silence                            300        4
 an expired user: 408                                300        6
@@ -26,11 +30,17 @@ logins: a token is revoked every 20 s               300        3
 logins: a token is revoked every 5 s                150        6
 logins: 401 to every token                            0        6
 logins: 401 to the login too                          0       60
+logins: a due token, 500 at the login               300        6
+logins: a due token, silence at the login           300        4
+logins: a cache size of 0                           300        0
+logins: the same, 401 to every token                  0        6
+logins: a restart during 30 s of 429                150       31
 logins: a token expires after 55 s                  300        3
 a signing key: new                                  275        2
 a signing key: new, beside one without kid          275        2
 a signing key: withdrawn                            150        6
 a signing key: forged ids                             0       11
+a signing key: 500, a cache full of users           300        2
 a signing key: silence                              300        1
 a signing key: 500                                  300        2
 an expired API key: silence                         300        4
@@ -52,9 +62,11 @@ fn the_code_of_the_page_is_that_of_the_example() {
 
 #[test]
 fn the_request_of_the_readme_is_that_of_the_example() {
-    let shown = blocks(include_str!("../../../README.md"), "rust")[1];
-    let (_imports, function) = shown.split_once("\n\n").unwrap();
-    assert!(include_str!("../../src/bin/api_client/pages.rs").contains(function), "{function}");
+    let readme = include_str!("../../../README.md");
+    let (_with_ttl_alone, function) = blocks(readme, "rust")[1].split_once(")]\n").unwrap();
+    let for_outages = format!("{}{function}", blocks(readme, "rs")[0]);
+    let page = format!("```rust,ignore\n{for_outages}```");
+    assert_contains_blocks(include_str!("../../src/bin/api_client/pages.rs"), &page);
 }
 
 #[test]

@@ -5,10 +5,11 @@ use std::sync::atomic::Ordering::SeqCst;
 use std::sync::atomic::{AtomicBool, AtomicU64};
 use std::time::Duration;
 
-use futures_util::future::try_join_all;
+use futures_util::future::{join_all, try_join_all};
 use hydracache::nested::untracked_sync;
 use hydracache::prelude::*;
 use hydracache::testing::ManualClock;
+use sha2::{Digest as _, Sha256};
 use tokio::sync::Mutex;
 use tokio::time::{Instant, sleep, timeout};
 
@@ -20,7 +21,7 @@ const SECOND: Duration = Duration::from_secs(1);
 #[test]
 fn the_code_of_the_page_is_tested_here() {
     super::assert_contains_blocks(
-        include_str!("recipes.rs"),
+        concat!(include_str!("recipes.rs"), include_str!("../../src/bin/api_client/client.rs")),
         include_str!("../../../docs/reference/recipes.md"),
     );
 }
@@ -41,6 +42,7 @@ fn simulate(test: impl Future<Output = ()>) {
     tokio.block_on(test);
 }
 
+#[derive(Clone)]
 struct Tokens {
     access: String,
     refresh: String,
@@ -222,5 +224,101 @@ fn a_warm_value_never_makes_a_caller_wait() {
             sleep(97 * SECOND).await;
             assert_eq!(timeout(Duration::ZERO, settings()).await.unwrap().unwrap(), expected);
         }
+    });
+}
+
+static SENT: AtomicU64 = AtomicU64::new(0);
+
+#[cached(ttl = "10m")]
+async fn provider_settings() {}
+
+async fn exchange_for_user(refresh_token: &str) -> Result<Tokens, Error> {
+    provider_settings().await;
+    SENT.fetch_add(1, SeqCst);
+    sleep(if refresh_token == "quick" { SECOND / 10 } else { 5 * SECOND }).await;
+    Ok(Tokens { access: String::new(), refresh: format!("{refresh_token}x") })
+}
+
+#[cached(
+    key = Sha256::digest(&refresh_token).to_vec(), ttl = "30s", errors = "30s",
+    hedge = false, independent, max_capacity = 10_000, memory_only, audit = false
+)]
+async fn redeem(refresh_token: String) -> Result<Tokens, Error> {
+    exchange_for_user(&refresh_token).await
+}
+
+#[test]
+fn the_refresh_token_of_a_user_is_sent_once_within_30_seconds() {
+    simulate(async {
+        let tab = |token: &str| redeem(token.to_owned());
+        tab("quick").await.unwrap();
+        SENT.store(0, SeqCst);
+        try_join_all([tab("slow"), tab("slow")]).await.unwrap();
+        assert_eq!(SENT.swap(0, SeqCst), 1, "a slow provider");
+
+        let (closed, open) = tokio::join!(biased; timeout(SECOND, tab("closed")), tab("closed"));
+        assert!(closed.is_err() && open.is_ok());
+        assert_eq!(SENT.swap(0, SeqCst), 1, "the first tab closes");
+
+        let invalidate = async {
+            sleep(SECOND).await;
+            provider_settings::invalidate().fire();
+            tab("nested").await
+        };
+        tokio::try_join!(tab("nested"), invalidate).unwrap();
+        provider_settings::invalidate().fire();
+        tab("nested").await.unwrap();
+        assert_eq!(SENT.swap(0, SeqCst), 1, "the settings change");
+
+        sleep(26 * SECOND).await;
+        tab("nested").await.unwrap();
+        assert_eq!(SENT.swap(0, SeqCst), 1, "30 s later");
+    });
+}
+
+#[cached(skip(began), ttl = until_midnight(*began))]
+async fn menu(began: &Instant) -> u64 {
+    let day = began.elapsed().as_secs() / 100;
+    sleep(SECOND).await;
+    day
+}
+
+/// A day has 100 s here.
+fn until_midnight(began: Instant) -> Duration {
+    Duration::from_secs((began.elapsed().as_secs() / 100 + 1) * 100).saturating_sub(began.elapsed())
+}
+
+#[test]
+fn a_ttl_that_is_an_expression_ends_with_the_day_on_which_its_load_began() {
+    simulate(async {
+        let began = Instant::now();
+        sleep(99 * SECOND + SECOND / 2).await;
+        assert_eq!([menu(&began).await, menu(&began).await], [0, 1]);
+    });
+}
+
+#[test]
+fn an_error_without_clone_triples_the_wait() {
+    async fn time_out() -> std::io::Error {
+        sleep(5 * SECOND).await;
+        std::io::ErrorKind::TimedOut.into()
+    }
+
+    #[cached]
+    async fn bare() -> Result<(), std::io::Error> {
+        Err(time_out().await)
+    }
+
+    #[cached]
+    async fn in_an_arc() -> Result<(), Error> {
+        Err(time_out().await.into())
+    }
+
+    simulate(async {
+        let began = Instant::now();
+        join_all((0..5).map(|_| in_an_arc())).await;
+        assert_eq!(began.elapsed().as_secs(), 5);
+        join_all((0..5).map(|_| bare())).await;
+        assert_eq!(began.elapsed().as_secs(), 5 + 15);
     });
 }

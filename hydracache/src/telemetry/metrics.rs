@@ -12,6 +12,9 @@ use super::load_times::Exported;
 /// Passes all numbers on to the recorder of the crate [metrics](https://docs.rs/metrics), and so to its
 /// exporters.
 ///
+/// The recorder must be one for `metrics` 0.25. With another version, nothing is exported. The audit's
+/// histogram, `hydracache_audit_outdated_age_seconds`, is never exported.
+///
 /// Names and labels are those of the [actuator](crate::actuator)'s route `/metrics`. A recorder cannot
 /// remove a series, so a gauge that leaves that route, such as that of a node that has returned, is set to 0.
 ///

@@ -12,6 +12,8 @@ use super::load_times::Exported;
 
 /// Reports calls, loads, invalidations and sizes to an OpenTelemetry meter.
 ///
+/// The provider must be one for `opentelemetry` 0.33. A global one of another version gets nothing.
+///
 /// The health of a second tier, a bus or a cluster is not among them. To alert on that, let your collector
 /// scrape the route `/metrics` of the [actuator](crate::actuator).
 ///

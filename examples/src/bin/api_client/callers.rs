@@ -26,7 +26,8 @@ impl Client {
         retry_after = "30s",
         errors = "5s",
         soft_timeout = "1s",
-        adopt = "clone"
+        adopt = "clone",
+        max_capacity = 100
     )]
     async fn key_set(&self) -> Result<Arc<KeySet>, Error> {
         let response = self.http.get(self.url("jwks")).send().await?;

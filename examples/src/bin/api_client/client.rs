@@ -68,12 +68,21 @@ pub fn is_outage(status: Option<StatusCode>) -> bool {
 
 #[cached_impl(cache = self.cache, receiver = (&self.config.url, &self.config.client_id))]
 impl Client {
-    #[cached(ttl = "50m", stale_on_error = "9m", errors = "1s", memory_only, audit = false)]
+    #[cached(
+        ttl = "50m",
+        stale_while_revalidate = "9m",
+        retry_after = "10s",
+        adopt = "clone",
+        errors = "1s",
+        max_capacity = 100,
+        memory_only,
+        audit = false
+    )]
     async fn token(&self) -> Result<String, Error> {
         Ok(self.log_in().await?.value)
     }
 
-    #[cached(ttl = "10s", memory_only, audit = false)]
+    #[cached(ttl = "10s", max_capacity = 100, memory_only, audit = false)]
     async fn discard_token(&self) {
         Self::token_cache().invalidate(self).fire();
     }
@@ -89,7 +98,8 @@ impl Client {
 
     /// The alternative to `token`, for a server that does not answer an expired token with a 401.
     #[cached(
-        ttl = |token| token.expires_at - Duration::from_secs(30), errors = "1s", memory_only, audit = false
+        ttl = |token| token.expires_at - Duration::from_secs(30),
+        errors = "1s", max_capacity = 100, memory_only, audit = false
     )]
     pub async fn dated_token(&self) -> Result<Token, Error> {
         self.log_in().await

@@ -20,7 +20,9 @@ use reqwest::StatusCode;
 
 use self::client::Client;
 use self::scene::{IMPATIENT, PATIENT, Scene, TTL, play};
-use self::upstream::Fault::{self, Busy, Healthy, LoginIsDown, RefusesTokens, Silent, Slow, Status};
+use self::upstream::Fault::{
+    self, Busy, Healthy, KeySetIsDown, LoginIsDown, LoginIsSilent, RefusesTokens, Silent, Slow, Status,
+};
 
 const DOWN: Fault = Status(StatusCode::INTERNAL_SERVER_ERROR);
 const FORBIDDEN: Fault = Status(StatusCode::FORBIDDEN);
@@ -37,8 +39,12 @@ const FAULTS: [(&str, Fault); 6] = [
 fn main() -> Result<()> {
     println!("{:<48}{:>7}{:>9}", "300 calls in a minute", "served", "requests");
     for (name, fault) in FAULTS {
-        play(async |scene| expired_page(scene, name, fault).await)?;
+        play(async |scene| expired_page(scene, name, fault, PATIENT).await)?;
     }
+    play(async |scene| expired_page(scene, "404", Status(StatusCode::NOT_FOUND), PATIENT).await)?;
+    play(async |scene| expired_page(scene, "silence, callers wait 2 s", Silent, IMPATIENT).await)?;
+    play(async |scene| new_page(scene, "429", Busy).await)?;
+    play(async |scene| new_page(scene, "answers take 3 s, callers wait 2 s", Slow).await)?;
     play(page_after_an_hour)?;
     play(anyhow_error)?;
 
@@ -55,7 +61,14 @@ fn main() -> Result<()> {
     play(one_login_for_concurrent_refusals)?;
     play(async |scene| logins(scene, "401 to every token", RefusesTokens).await)?;
     play(async |scene| logins(scene, "401 to the login too", Status(StatusCode::UNAUTHORIZED)).await)?;
-    play(valid_token_while_the_login_is_down)?;
+    for (name, fault) in [("500", LoginIsDown), ("silence", LoginIsSilent)] {
+        play(async |scene| due_token(scene, name, fault).await)?;
+    }
+    for (name, fault) in [("a cache size of 0", Healthy), ("the same, 401 to every token", RefusesTokens)] {
+        play(async |scene| logins(&scene.with_cache_size(0)?, name, fault).await)?;
+    }
+    play(restart_at_a_busy_server)?;
+    play(failed_write_in_an_outage)?;
     play(dated_token)?;
     play(token_that_is_about_to_expire)?;
 
@@ -65,6 +78,7 @@ fn main() -> Result<()> {
     })?;
     play(async |scene| changed_keys(scene, "withdrawn", &[Some("new")], "old").await)?;
     play(forged_key_ids)?;
+    play(async |scene| key_set_among_many_users(&scene.with_cache_size(1)?).await)?;
     for (name, fault) in [("silence", Silent), ("500", DOWN)] {
         play(async |scene| known_signing_key(scene, name, fault).await)?;
     }
@@ -81,11 +95,19 @@ async fn has_page(client: &Client) -> bool {
     pages::page(&client.http, &client.url("page")).await.is_ok()
 }
 
-async fn expired_page(scene: &Scene, name: &str, fault: Fault) -> Result<()> {
+async fn expired_page(scene: &Scene, name: &str, fault: Fault, patience: Duration) -> Result<()> {
     assert!(has_page(&scene.client).await);
     scene.after(Duration::from_mins(1), fault).await;
     let title = format!("an expired page: {name}");
-    scene.report(&title, "page", PATIENT, async |_| has_page(&scene.client).await).await;
+    scene.report(&title, "page", patience, async |_| has_page(&scene.client).await).await;
+    Ok(())
+}
+
+async fn new_page(scene: &Scene, name: &str, fault: Fault) -> Result<()> {
+    scene.upstream.data().fault = fault;
+    scene
+        .report(&format!("a new page: {name}"), "page", IMPATIENT, async |_| has_page(&scene.client).await)
+        .await;
     Ok(())
 }
 
@@ -177,11 +199,33 @@ async fn logins(scene: &Scene, name: &str, fault: Fault) -> Result<()> {
     Ok(())
 }
 
-async fn valid_token_while_the_login_is_down(scene: &Scene) -> Result<()> {
-    scene.client.user(0).await?;
-    scene.after(Duration::from_mins(51), LoginIsDown).await;
-    assert!(has_user(&scene.client, 1).await);
-    assert_eq!(scene.requests("token"), 2);
+/// The token is due for its renewal, and valid for nine more minutes.
+async fn due_token(scene: &Scene, name: &str, fault: Fault) -> Result<()> {
+    scene.client.user(999).await?;
+    scene.after(Duration::from_mins(51), fault).await;
+    let title = format!("logins: a due token, {name} at the login");
+    scene.report(&title, "token", IMPATIENT, async |id| has_user(&scene.client, id).await).await;
+    Ok(())
+}
+
+async fn restart_at_a_busy_server(scene: &Scene) -> Result<()> {
+    scene.upstream.data().fault = Busy;
+    let call = async |id| {
+        if id == 150 {
+            scene.upstream.data().fault = Healthy;
+        }
+        has_user(&scene.client, id).await
+    };
+    scene.report("logins: a restart during 30 s of 429", "token", PATIENT, call).await;
+    Ok(())
+}
+
+async fn failed_write_in_an_outage(scene: &Scene) -> Result<()> {
+    scene.client.user(7).await?;
+    scene.after(TTL, DOWN).await;
+    assert!(has_user(&scene.client, 7).await);
+    assert!(scene.client.rename(7, "Ada").await.is_err());
+    assert!(!has_user(&scene.client, 7).await);
     Ok(())
 }
 
@@ -224,6 +268,14 @@ async fn forged_key_ids(scene: &Scene) -> Result<()> {
     use_old_key(scene).await?;
     let call = async |number| has_signing_key(&scene.client, &format!("forged-{number}")).await;
     scene.report("a signing key: forged ids", "jwks", PATIENT, call).await;
+    Ok(())
+}
+
+async fn key_set_among_many_users(scene: &Scene) -> Result<()> {
+    use_old_key(scene).await?;
+    scene.after(TTL, KeySetIsDown).await;
+    let call = async |id| has_user(&scene.client, id).await && has_signing_key(&scene.client, "old").await;
+    scene.report("a signing key: 500, a cache full of users", "jwks", PATIENT, call).await;
     Ok(())
 }
 

@@ -6,7 +6,14 @@ use std::time::Duration;
 use anyhow::anyhow;
 use hydracache::cached;
 
-#[hydracache::cached(skip(http), ttl = "1m", stale_on_error = "1h", retry_after = "1m")]
+#[hydracache::cached(
+    skip(http),
+    ttl = "1m",
+    stale_on_error = "1h",
+    retry_after = "1m",
+    errors = "1s",
+    adopt = "clone"
+)]
 pub async fn page(http: &reqwest::Client, url: &str) -> Result<String, Arc<reqwest::Error>> {
     let response = http.get(url).timeout(Duration::from_secs(5)).send().await?;
     Ok(response.error_for_status()?.text().await?)

@@ -47,6 +47,12 @@ async fn keep_steps_small() {
     }
 }
 
+/// A client whose cache follows the paused clock.
+fn client(config: Config) -> anyhow::Result<Client> {
+    let cache = HydraCache::local().max_capacity(config.cache_size).clock(TokioClock::new()).build();
+    Ok(Client { cache, ..Client::new(config, reqwest::Client::builder().no_proxy())? })
+}
+
 impl Scene {
     async fn new() -> anyhow::Result<Self> {
         let upstream = Upstream::default();
@@ -57,10 +63,13 @@ impl Scene {
             cache_size: 200,
             ttl: TTL,
         };
-        let mut client = Client::new(config, reqwest::Client::builder().no_proxy())?;
-        client.cache =
-            HydraCache::local().max_capacity(client.config.cache_size).clock(TokioClock::new()).build();
-        Ok(Self { client, upstream })
+        Ok(Self { client: client(config)?, upstream })
+    }
+
+    /// The same server, with a new client whose cache has this size.
+    pub fn with_cache_size(&self, cache_size: u64) -> anyhow::Result<Self> {
+        let config = Config { cache_size, ..self.client.config.clone() };
+        Ok(Self { client: client(config)?, upstream: self.upstream.clone() })
     }
 
     /// Lets time pass without calls, and then gives the server a fault.

@@ -29,6 +29,10 @@ pub enum Fault {
     RefusesTokens,
     /// Answers only logins with a 500.
     LoginIsDown,
+    /// Never answers a login.
+    LoginIsSilent,
+    /// Answers only requests for the key set with a 500.
+    KeySetIsDown,
 }
 
 #[derive(Clone, Default)]
@@ -80,11 +84,18 @@ impl Upstream {
 async fn count_and_misbehave(State(upstream): State<Upstream>, request: Request, next: Next) -> Response {
     let route = request.uri().path().split('/').nth(1).unwrap_or_default().to_owned();
     let is_login = route == "token";
+    let is_key_set = route == "jwks";
     *upstream.data().requests.entry(route).or_default() += 1;
     let fault = upstream.data().fault;
     match fault {
         Fault::LoginIsDown if is_login => StatusCode::INTERNAL_SERVER_ERROR.into_response(),
-        Fault::Healthy | Fault::RefusesTokens | Fault::LoginIsDown => next.run(request).await,
+        Fault::KeySetIsDown if is_key_set => StatusCode::INTERNAL_SERVER_ERROR.into_response(),
+        Fault::LoginIsSilent if is_login => std::future::pending().await,
+        Fault::Healthy
+        | Fault::RefusesTokens
+        | Fault::LoginIsDown
+        | Fault::LoginIsSilent
+        | Fault::KeySetIsDown => next.run(request).await,
         Fault::Silent => std::future::pending().await,
         Fault::Slow => {
             tokio::time::sleep(Duration::from_secs(3)).await;
