@@ -275,7 +275,7 @@ fn a_span_shows_the_path_of_a_function_without_escapes() {
     let provider = SdkTracerProvider::builder().with_simple_exporter(exporter.clone()).build();
     let layer = tracing_opentelemetry::layer().with_tracer(provider.tracer("test"));
     tracing::subscriber::with_default(tracing_subscriber::registry().with(layer), || {
-        runtime.sync_scope(unnamed)
+        runtime.sync_scope(unnamed);
     });
     let span = exporter.get_finished_spans().unwrap().remove(0);
     assert!(span.attributes.iter().any(|pair| pair.value == Value::from("telemetry::unnamed@0")), "{span:?}");
