@@ -103,6 +103,51 @@ fn a_load_that_hangs_is_waited_for_until_the_wait_timeout_and_then_replaced() {
     });
 }
 
+/// A load that takes 20 ms.
+async fn quick_load(cache: &HydraCache, key: &str, options: RefreshOptions) {
+    let load = || async {
+        tokio::time::sleep(Duration::from_millis(20)).await;
+        Ok::<_, Infallible>(7_u32)
+    };
+    assert_eq!(cache.get_or_load_with_refresh(key, CacheOptions::new(), options, load).await.unwrap(), 7);
+}
+
+/// Lets the first cache claim a key and hang. Returns how long the second then needs for that key.
+async fn beside_hung_load(caches: &[HydraCache; 2], key: &str, options: RefreshOptions) -> Duration {
+    let hung = caches[0].clone();
+    let hung_key = key.to_owned();
+    let before = hung.stats().loads;
+    tokio::spawn(async move {
+        hung.get_or_load(&hung_key, CacheOptions::new(), pending::<Result<u32, Infallible>>).await.unwrap()
+    });
+    until(async || caches[0].stats().loads > before).await;
+    let began = Instant::now();
+    quick_load(&caches[1], key, options).await;
+    began.elapsed()
+}
+
+#[test]
+fn a_load_that_hangs_in_another_process_is_passed_when_it_is_overdue() {
+    let _turn = turn();
+    let Some(server) = Server::start() else { return };
+    let caches = [(); 2].map(|()| on(&server.url()).build());
+    run(async {
+        // The first call connects. It does not load, so it does not add to the usual time.
+        assert_eq!(caches[1].get::<u32>("usual").await.unwrap(), None);
+        quick_load(&caches[1], "usual", RefreshOptions::new()).await;
+        // If these waits counted as the usual time, the last ones would take several seconds.
+        for key in ["a", "b", "c", "d", "e", "f"] {
+            let took = beside_hung_load(&caches, key, RefreshOptions::new()).await;
+            assert!(took >= Duration::from_secs(1), "{key}: {took:?}");
+            assert!(took < crate::speed::limit(Duration::from_secs(3)), "{key}: {took:?}");
+            assert!(took < Duration::from_secs(25), "{key} has waited for its `wait_timeout`");
+        }
+        let timeout = Duration::from_secs(2);
+        let took = beside_hung_load(&caches, "patient", RefreshOptions::new().wait_timeout(timeout)).await;
+        assert!(took >= timeout, "an explicit timeout is kept: {took:?}");
+    });
+}
+
 #[test]
 fn one_of_four_replicas_runs_a_refresh() {
     let _turn = turn();

@@ -172,6 +172,7 @@ const SPEED: &[Job] = &[
     timed("10,000 waiters of a failure", "it", &["take_linear_time"]),
     timed("a write on a bus that hangs", "it", &["bus_stalls::"]),
     timed("calls while Redis or a loader fails", "redis", &["failures::", "topology::", "a_killed_loader"]),
+    timed("the wait for a load that hangs in another process", "redis", &["is_passed_when_it_is_overdue"]),
     timed("the exit of a job that is still connecting", "redis", &["short_jobs::"]),
     timed("the stop of a node that is still joining", "network", &["a_node_that_stops_while_it_joins"]),
     timed("the report of a lost voter", "several_processes", &["the_others_name_a_voter"]),
