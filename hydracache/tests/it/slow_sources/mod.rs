@@ -6,6 +6,7 @@ mod failures;
 mod given_up;
 mod hedges;
 mod incidents;
+mod pile_ups;
 mod random;
 mod storms;
 mod turns;
