@@ -1,44 +1,47 @@
-//! 200 callers ask for one key while its source is slow, hangs or fails. The time is simulated.
+//! Callers meet a source that is slow, hangs or fails. The time is simulated.
 //!
-//! - `cell`: the kinds of weather, the crowds, and the forms of a function. Start reading here.
-//! - `source`, `forms`, `simulation`: what happens in one cell.
-//! - `rules`: what must hold in each cell. Its tests run all of them.
-//! - `table`: the rows that the results show.
+//! There are three tables. The tests of each hold its rules for its cells.
 //!
-//! Without arguments the program prints that table, and `--write` puts it into `benches/results.md`. Other
-//! arguments print the cells whose names contain all of them, such as `Hangs Owned warm`.
+//! - `one_key`: 200 callers ask for one key, beside moka. Start reading here.
+//! - `recovery`: bad weather ends, and patient callers mix with hasty ones.
+//! - `many_keys`: thousands of keys share a connection pool, beside moka and no cache.
+//!
+//! They share the `source`, the `forms` of a function, and the `callers`. `results` has the rows that
+//! `benches/results.md` shows.
+//!
+//! Without arguments the program prints those rows, and `--write` puts them into that page. Other arguments
+//! print the cells whose names contain all of them, such as `Hangs Owned warm`, `recovery Probed` or
+//! `many Guide`.
 
-mod cell;
+mod callers;
 mod forms;
-mod rules;
-mod simulation;
+mod many_keys;
+mod one_key;
+mod recovery;
+mod results;
 mod source;
-mod table;
-
-use crate::cell::{Cell, Weather};
-use crate::simulation::simulate;
+mod verdict;
 
 fn main() -> anyhow::Result<()> {
     let words: Vec<_> = std::env::args().skip(1).collect();
     if words.is_empty() {
-        println!("{}", table::markdown());
+        println!("{}", results::tables().join("\n\n"));
         Ok(())
     } else if words == ["--write"] {
-        table::write()
+        results::write()
     } else {
         print_cells(&words)
     }
 }
 
 fn print_cells(words: &[String]) -> anyhow::Result<()> {
-    let mut cells: Vec<_> = Weather::ALL.into_iter().flat_map(Cell::all_in).collect();
-    let example = cells[0];
-    cells.retain(|cell| words.iter().all(|word| cell.to_string().contains(word)));
-    anyhow::ensure!(!cells.is_empty(), "no cell has all of {words:?} in its name; one is called `{example}`");
-    for cell in cells {
-        let ours = simulate(cell);
-        let moka = simulate(cell.with_moka());
-        println!("{cell}: {ours} | moka: {moka} | {}", rules::broken(cell, &ours, &moka).join(", "));
+    let is_wanted = |name: &str| words.iter().all(|word| name.contains(word));
+    let mut verdicts = one_key::judge(|cell| is_wanted(&cell.to_string()));
+    verdicts.extend(recovery::judge(|cell| is_wanted(&cell.to_string())));
+    verdicts.extend(many_keys::judge(|cell| is_wanted(&cell.to_string())));
+    anyhow::ensure!(!verdicts.is_empty(), "no cell has all of {words:?} in its name; try `Hangs Owned`");
+    for verdict in verdicts {
+        println!("{verdict}");
     }
     Ok(())
 }
