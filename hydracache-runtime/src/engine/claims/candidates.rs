@@ -6,7 +6,7 @@ use std::ops::ControlFlow;
 use super::claim::Claim;
 use super::line::{Oldest, Place};
 use super::request::{FlightRequest, FlightStart, LoadMode, Wait};
-use super::schedule::{self, Caller, Finding, Loads, Next, Reason, Surplus};
+use super::schedule::{self, Caller, Loads, Next, Reason, Surplus};
 use crate::base::sync::{Arc, Ordering};
 use crate::base::time::clock::Tick;
 use crate::engine::{Engine, Slot};
@@ -25,8 +25,7 @@ impl Engine {
         displaced: &mut Displaced,
     ) -> ControlFlow<FlightStart, Start> {
         let Some(slot) = slot else {
-            let Next::Load(reason, _) = schedule::next(Finding::Loads(&Loads::NONE), &request.caller, now)
-            else {
+            let Next::Load(reason, _) = schedule::next(&Loads::NONE, &request.caller, now) else {
                 unreachable!("there is nothing to wait for")
             };
             return ControlFlow::Continue(Start { reason, first_beside: None, permit: None, surplus: None });
@@ -47,13 +46,13 @@ impl Engine {
             quiet_until: slot.quiet_until().unwrap_or(Tick::ALWAYS),
             hangs_until: self.hangs_until(claim, request, displaced),
         };
-        let mut next = schedule::next(Finding::Loads(&loads), &caller, now);
+        let mut next = schedule::next(&loads, &caller, now);
         let mut permit = None;
         if matches!(next, Next::Load(Reason::Overdue, _)) && candidates.need_permit(request) {
             permit = claim.try_permit(ExtraLoad::Hedge);
             if permit.is_none() {
                 caller.lacks_permit = true;
-                next = schedule::next(Finding::Loads(&loads), &caller, now);
+                next = schedule::next(&loads, &caller, now);
             }
         }
         ControlFlow::Break(match next {
@@ -70,7 +69,6 @@ impl Engine {
             }
             Next::TakeStale => FlightStart::TakesStale,
             Next::SoftTimeout => FlightStart::SoftTimeout,
-            Next::TakeResult => unreachable!("running loads have no result"),
         })
     }
 
