@@ -7,5 +7,5 @@ mod table;
 
 pub(crate) use cancellation::Cancellation;
 pub(crate) use flight::{Flight, FlightResult, FlightState, Outcome};
-pub(crate) use progress::{Progress, Watcher, poll_delay};
+pub(crate) use progress::{Progress, Watcher};
 pub(crate) use table::{Flights, Shard, Slot};

@@ -17,15 +17,7 @@ use crate::base::sync::{Arc, PlainMutex};
 use crate::base::time::clock::Tick;
 use crate::base::time::sleep::Sleep;
 
-/// How long a woken load may wait for its poll, in nanoseconds. A busy scheduler needs some time too, and
-/// more for each waiter that is ahead of the load in its queue.
-pub(crate) fn poll_delay(waiters: u64) -> u64 {
-    let other_waiters = waiters.saturating_sub(1);
-    let millis = 50 + other_waiters.min(450);
-    millis * 1_000_000
-}
-
-/// How many of these delays show that a load is parked. With several threads one is not enough: the system
+/// How many poll delays of the schedule show that a load is parked. With several threads one is not enough: the system
 /// may have paused the thread of the load, or the whole process.
 fn delays_until_parked() -> u8 {
     let has_one_thread =
@@ -210,7 +202,7 @@ pub(crate) struct Watcher {
 
 impl Watcher {
     /// Ready if the load is parked: several looks in a row have found it woken, but not polled. `pause`
-    /// sleeps for the [`poll_delay`] between two looks.
+    /// sleeps for one poll delay between two looks.
     pub(crate) fn poll(
         &mut self,
         load: &Progress,
