@@ -4,7 +4,7 @@
 use std::ops::ControlFlow;
 
 use super::claim::Claim;
-use super::line::{Oldest, Place};
+use super::line::{Needs, Oldest, Place, is_usable};
 use super::request::{FlightRequest, FlightStart, LoadMode, Wait};
 use super::schedule::{self, Caller, Loads, Next, Reason, Surplus};
 use crate::base::sync::{Arc, Ordering};
@@ -124,26 +124,24 @@ impl Engine {
         if !request.joins {
             return (usable, oldest);
         }
-        let fits = |load: &Claim| {
-            load.type_id == claim.type_id
-                && !request.is_awaited_by(load)
-                // A load inside a write is only for the calls inside that write.
-                && (load.write == claim.write || (load.write == 0 && request.mode == LoadMode::Shared))
-        };
+        let takes_public = request.mode == LoadMode::Shared;
+        let needs = Needs { type_id: claim.type_id, write: claim.write, takes_public };
         for load in slot.joinable() {
             let is_recent = oldest.admits(load)
                 || (slot.allows(load.epoch, load.id())
                     && load.read_stamp.stamp >= request.since
                     && self.validity.hold_since(&load.tags, load.read_stamp.stamp)
                     && self.validity.hold_since(&claim.tags, load.read_stamp.stamp));
-            if !is_recent && !claim.shares_recursion_with(load) {
+            // A recursion may use its own outdated loads.
+            let is_recent_enough = is_recent || claim.shares_recursion_with(load);
+            if !is_recent_enough {
                 // The earlier loads are outdated too.
                 break;
             }
             if is_recent && load.id() < oldest.0.reading {
                 oldest = Oldest(load.read_stamp);
             }
-            if fits(load) {
+            if is_usable(load, is_recent_enough, needs) {
                 usable.push(Arc::clone(load));
             }
         }
@@ -152,12 +150,13 @@ impl Engine {
         if let Some(Place { watched, .. }) = place
             && !watched.has_left.load(Ordering::Relaxed)
             && !usable.iter().any(|load| Arc::ptr_eq(load, watched))
-            && (oldest.admits(watched) || claim.shares_recursion_with(watched))
-            && fits(watched)
+            && is_usable(watched, oldest.admits(watched) || claim.shares_recursion_with(watched), needs)
         {
             let older = usable.partition_point(|load| load.id() < watched.id());
             usable.insert(older, Arc::clone(watched));
         }
+        // A wait for such a load could never end.
+        usable.retain(|load| !request.is_awaited_by(load));
         (usable, oldest)
     }
 }
