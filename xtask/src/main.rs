@@ -6,6 +6,7 @@ mod comments;
 mod compatibility;
 mod costs;
 mod dependencies;
+mod editor;
 mod examples;
 mod features;
 mod history;
@@ -85,6 +86,9 @@ fn run(task: Task) -> anyhow::Result<()> {
         Task::CheckFeatures { quick: false } => features::check_all(),
         Task::CheckRustVersion => rust_version::check(),
         Task::CheckPlatforms { platforms } => platforms::check(&platforms),
+        Task::CheckEditor { only } => editor::check(&only.unwrap_or_default()),
+        Task::CheckCoverage => editor::coverage::check(),
+        Task::CheckUnreadable => editor::unreadable::check(),
         Task::BuildTime { check: true, .. } => build_time::check(),
         Task::BuildTime { memoize: true, .. } => build_time::memoize::compare(),
         Task::BuildTime { .. } => build_time::run(),

@@ -12,10 +12,9 @@ use std::time::Instant;
 
 use anyhow::{Context as _, ensure};
 
-use crate::servers::{self, Kind, conda};
+use crate::servers::conda::{self, RUST};
+use crate::servers::{self, Kind};
 use crate::workspace;
-
-const RUST: conda::Package = conda::Package::new("rust=1.95 rust-src=1.95", "cargo");
 
 const WINE: &[&Kind] = &[
     &Kind::tool("Wine", "wine", "wine", || servers::has_program("wine")),
@@ -138,15 +137,7 @@ fn cargo(verb: &str, target: &str) -> anyhow::Result<Command> {
 }
 
 fn cargo_of(toolchain: &conda::Package, arguments: &[&str]) -> anyhow::Result<Command> {
-    let program = toolchain.program().context("the toolchain is not installed")?;
-    let mut command = workspace::command(&program.with_file_name("cargo"), arguments);
-    command.env("RUSTC", program.with_file_name("rustc")).env("CARGO_TARGET_DIR", folder()?);
-    // `cargo run` adds the libraries of its own toolchain, which this compiler would load instead of its own.
-    command.env_remove("LD_LIBRARY_PATH");
-    command.env("CARGO_PROFILE_DEV_DEBUG", "false");
-    // The toolchain would link build scripts with the C compiler of conda-forge, which is not in `PATH`.
-    command.env("CARGO_TARGET_X86_64_UNKNOWN_LINUX_GNU_LINKER", "cc");
-    Ok(command)
+    toolchain.rust_tool("cargo", arguments, &folder()?)
 }
 
 fn folder() -> anyhow::Result<PathBuf> {

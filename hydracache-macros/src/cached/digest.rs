@@ -3,13 +3,13 @@
 //! It must not depend on comments, on rustfmt, or on the version of this crate: a changed digest costs users
 //! all their stored values.
 
-use proc_macro2::{Delimiter, Literal, TokenStream, TokenTree};
+use proc_macro2::{Delimiter, Literal, Span, TokenStream, TokenTree};
 use quote::ToTokens;
 use syn::visit_mut::{self, VisitMut};
-use syn::{Arm, Block, Expr, ExprClosure, Lit, ReturnType, Stmt};
+use syn::{Arm, Block, Expr, ExprClosure, Lit, LitInt, ReturnType, Stmt};
 
 /// Never 0, which stands for a function with a `version`.
-pub(super) fn of_body(body: &Block) -> u64 {
+pub(crate) fn of_body(body: &Block) -> u64 {
     let mut body = body.clone();
     Unformat.visit_block_mut(&mut body);
     of_tokens(body.into_token_stream()).max(1)
@@ -19,6 +19,11 @@ pub(crate) fn of_tokens(tokens: TokenStream) -> u64 {
     let mut digest = Fnv(0xcbf2_9ce4_8422_2325);
     digest.add_tokens(tokens);
     digest.0
+}
+
+/// Always equally long, because rust-analyzer finds the cursor in an expansion by its offset.
+pub(super) fn as_number(digest: u64) -> LitInt {
+    LitInt::new(&format!("{digest:#018x}"), Span::call_site())
 }
 
 /// A byte string with the digests, little-endian. What a function costs the compiler grows with its tokens.
@@ -42,6 +47,15 @@ impl VisitMut for Unformat {
         arm.comma = Some(syn::token::Comma::default());
     }
 
+    /// Also removes what an attribute above `#[cached]` has added for an editor or for coverage.
+    fn visit_block_mut(&mut self, block: &mut Block) {
+        block.stmts.retain(|statement| labelled(statement, "__hints").is_none());
+        if let Some(inner) = block.stmts.first().and_then(|only| labelled(only, "__covered")) {
+            *block = inner.clone();
+        }
+        visit_mut::visit_block_mut(self, block);
+    }
+
     fn visit_expr_closure_mut(&mut self, closure: &mut ExprClosure) {
         visit_mut::visit_expr_closure_mut(self, closure);
         if matches!(closure.output, ReturnType::Default) {
@@ -55,6 +69,11 @@ impl VisitMut for Unformat {
             *semicolon = None;
         }
     }
+}
+
+fn labelled<'a>(statement: &'a Stmt, label: &str) -> Option<&'a Block> {
+    let Stmt::Expr(Expr::Block(block), _) = statement else { return None };
+    (block.label.as_ref()?.name.ident == label).then_some(&block.block)
 }
 
 fn remove_braces(body: &mut Expr) {

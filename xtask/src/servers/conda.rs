@@ -1,6 +1,6 @@
 //! Programs that Debian does not have. They come from conda-forge, into `target/servers`.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use anyhow::Context as _;
@@ -21,6 +21,9 @@ pub(crate) struct Package {
 pub(super) const MYSQL: Package = Package::new("mysql-server=8.4", "mysqld");
 pub(super) const REDIS_6: Package = Package::new("redis-server=6", "redis-server");
 pub(super) const VALKEY: Package = Package::new("valkey-server=9", "valkey-server");
+
+/// Also has rust-analyzer and the tools for coverage.
+pub(crate) const RUST: Package = Package::new("rust=1.95 rust-src=1.95", "cargo");
 
 impl Package {
     pub(crate) const fn new(specification: &'static str, program: &'static str) -> Self {
@@ -52,6 +55,20 @@ impl Package {
             }
             installed => installed.map(|()| true),
         }
+    }
+
+    /// A program of this Rust toolchain, which builds into `target`.
+    pub(crate) fn rust_tool(&self, name: &str, arguments: &[&str], target: &Path) -> anyhow::Result<Command> {
+        let program = self.program().context("the toolchain is not installed")?;
+        let mut command = workspace::command(&program.with_file_name(name), arguments);
+        command.env("CARGO", program.with_file_name("cargo")).env("RUSTC", program.with_file_name("rustc"));
+        command.env("CARGO_TARGET_DIR", target).env("CARGO_PROFILE_DEV_DEBUG", "false");
+        // `cargo run` adds the libraries of its own toolchain, which this compiler would load instead of its
+        // own.
+        command.env_remove("LD_LIBRARY_PATH");
+        // The toolchain would link build scripts with the C compiler of conda-forge, which is not in `PATH`.
+        command.env("CARGO_TARGET_X86_64_UNKNOWN_LINUX_GNU_LINKER", "cc");
+        Ok(command)
     }
 
     fn folder(&self) -> PathBuf {

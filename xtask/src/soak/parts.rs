@@ -18,6 +18,7 @@ pub(super) const PARTS: &[Part] = &[
     part("quick", QUICK),
     part("packages", PACKAGES),
     part("platforms", &[Job::xtask("Windows, ARM, macOS, musl, WASI and the browser", &["check-platforms"])]),
+    part("editor", EDITOR),
     part("engine", ENGINE),
     part("models", MODELS),
     part("simulator", SIMULATOR),
@@ -50,6 +51,12 @@ const PACKAGES: &[Job] = &[
     Job::xtask("the Rust that the newest dependencies need", &["check-rust-version"]),
     Job::script("the manifests of Kubernetes and the alert rules", &[".ci/check-manifests"]),
     Job::tests("registrations in a stripped build", "discovery", &["removes_unused_code"]),
+];
+
+const EDITOR: &[Job] = &[
+    Job::xtask("the attributes in rust-analyzer", &["check-editor"]),
+    Job::xtask("line counts, and the accepted forms under coverage", &["check-coverage"]),
+    Job::xtask("bodies that only the compiler can parse", &["check-unreadable"]),
 ];
 
 const ENGINE: &[Job] = &[

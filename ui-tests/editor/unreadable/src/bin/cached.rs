@@ -1,0 +1,11 @@
+#![allow(bare_trait_objects)]
+
+#[hydracache::cached]
+fn double(number: u8) -> u8 {
+    let rule: &Fn(u8) -> u8 = &|it| it * 2;
+    rule(number)
+}
+
+fn main() {
+    double(1);
+}
