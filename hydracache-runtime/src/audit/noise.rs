@@ -2,7 +2,6 @@
 
 use std::time::SystemTime;
 
-use super::float::read_float;
 use super::tree::Tree;
 use crate::base::platform::wall_clock;
 use crate::base::sort::sort_by;
@@ -41,7 +40,7 @@ pub(super) fn are_alike(one: &Tree, other: &Tree) -> bool {
 /// Whether two printed floats differ only by rounding, as a sum does if its terms come in another order.
 /// `is_single` is true for an `f32`.
 fn are_close(one: &str, other: &str, is_single: bool) -> bool {
-    let (Some(one), Some(other)) = (read_float(one), read_float(other)) else { return false };
+    let (Ok(one), Ok(other)) = (one.parse::<f64>(), other.parse::<f64>()) else { return false };
     let tolerance = if is_single { 16.0 * f64::from(f32::EPSILON) } else { 1_024.0 * f64::EPSILON };
     let difference = (one - other).abs();
     // A sum near zero has the error of its larger terms, so the scale is never below 1.
@@ -58,8 +57,7 @@ fn characters(text: &str) -> Vec<char> {
 
 /// The items between the separators, sorted, and without the quotes and brackets around them.
 fn items<'a>(text: &'a str, separator: &str) -> Vec<&'a str> {
-    let is_around =
-        |c: char| c.is_whitespace() || matches!(c, '"' | '\\' | '[' | ']' | '{' | '}' | '(' | ')');
+    let is_around = |c: char| c.is_whitespace() || "\"\\[]{}()".contains(c);
     let mut items: Vec<_> = text.split(separator).map(|item| item.trim_matches(is_around)).collect();
     sort_by(&mut items, Ord::cmp);
     items
@@ -79,7 +77,7 @@ pub(super) fn looks_like(cached: &str, now: &str) -> Option<&'static str> {
 /// Whether the text contains a Unix time near the present, or a time of day.
 fn is_time(text: &str) -> bool {
     let now = wall_clock().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default().as_secs_f64();
-    let mut numbers = text.split(|c: char| !c.is_ascii_digit()).filter_map(read_float);
+    let mut numbers = text.split(|c: char| !c.is_ascii_digit()).filter_map(|digits| digits.parse().ok());
     numbers.any(|number| is_near(number, now)) || text.as_bytes().windows(8).any(is_time_of_day)
 }
 

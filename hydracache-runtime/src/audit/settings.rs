@@ -4,7 +4,6 @@ use std::str::FromStr;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
-use super::float::read_float;
 use crate::base::error::{Error, ErrorKind, preview};
 
 /// How a cache checks its own answers: a hit runs the loader anyway, and compares.
@@ -95,8 +94,10 @@ impl FromStr for Audit {
     #[allow(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "the share is checked")]
     fn from_str(text: &str) -> Result<Self, Error> {
         let word = text.trim().to_ascii_lowercase().replace(['-', '_', ' '], "");
-        let percent =
-            text.trim().strip_suffix('%').and_then(|number| read_float(&number.trim().replace(',', ".")));
+        let percent = text
+            .trim()
+            .strip_suffix('%')
+            .and_then(|number| number.trim().replace(',', ".").parse::<f64>().ok());
         match (word.as_str(), percent) {
             ("off" | "false" | "no" | "0", _) | (_, Some(0.0)) => Ok(Self::off()),
             ("test", _) => Ok(Self::test()),

@@ -88,14 +88,7 @@ pub(crate) struct LagWindow {
 impl LagWindow {
     /// The end of a value that may lack these changes. `None` if the source had them all when the load began.
     fn end(&self, changes: impl Iterator<Item = Changed>) -> Option<Tick> {
-        // For the nested iterators of dependencies, `min` would add several kB to every program.
-        let mut first = None;
-        for changed in changes {
-            if let Some(end) = self.end_by_name(changed) {
-                first = Some(end.min(first.unwrap_or(Tick::NEVER)));
-            }
-        }
-        first
+        changes.filter_map(|changed| self.end_by_name(changed)).min()
     }
 
     /// As [`end`](Self::end), for the changes of one name.

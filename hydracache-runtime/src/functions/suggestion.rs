@@ -1,13 +1,7 @@
 //! Suggestions for misspelled names in error messages.
 
 /// The fix for an unknown name: "did you mean ..?" with the closest known name. `None` if none is close.
-pub(super) fn did_you_mean<'a>(name: &str, mut known: impl Iterator<Item = &'a str>) -> Option<String> {
-    suggest(name, &mut known)
-}
-
-/// The work of [`did_you_mean`]. It is not generic, so that a program has it only once.
-#[inline(never)]
-fn suggest(name: &str, known: &mut dyn Iterator<Item = &str>) -> Option<String> {
+pub(super) fn did_you_mean<'a>(name: &str, known: impl Iterator<Item = &'a str>) -> Option<String> {
     let (distance, closest) = known.map(|known| (strsim::levenshtein(name, known), known)).min()?;
     if name == "disabled" && closest == "enabled" {
         // With only the name corrected, the setting would do the opposite.

@@ -6,7 +6,6 @@
 use tracing::Span;
 use tracing::level_filters::LevelFilter;
 
-use crate::base::rare::Rare;
 use crate::base::sync::Arc;
 use crate::base::sync::stack::grow_stack;
 use crate::engine::interfaces::loader::Cancel;
@@ -16,14 +15,14 @@ use crate::engine::{Claim, Frame};
 pub(crate) struct LoaderFrame {
     frame: Frame,
     /// Only if a subscriber wants it.
-    span: Rare<Span>,
+    span: Option<Box<Span>>,
 }
 
 impl LoaderFrame {
     /// For a loader without a claim, and so without a span.
     #[inline]
     pub(crate) fn new(frame: Frame) -> Self {
-        Self { frame, span: Rare::NONE }
+        Self { frame, span: None }
     }
 
     /// For a call that bypasses the cache. The lag of the loader around it says nothing about its key.
@@ -61,7 +60,7 @@ impl LoaderFrame {
             otel.status_code = tracing::field::Empty,
         );
         if !span.is_disabled() {
-            *self.span = Some(Box::new(span));
+            self.span = Some(Box::new(span));
         }
     }
 

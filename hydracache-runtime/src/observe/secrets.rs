@@ -5,13 +5,12 @@ const MASK: &str = "***";
 /// The text of an error, as reports may show it.
 pub(crate) fn without_secrets(text: &str) -> String {
     let ends_url = |one: char| one.is_whitespace() || matches!(one, '"' | '`' | '<' | '>');
-    let is_punctuation = |one: char| matches!(one, ')' | ']' | '\'' | ',' | '.' | ':' | ';' | '\\');
     let mut shown = String::new();
     // The two pieces before the current one.
     let mut before = ["", ""];
     for piece in text.split_inclusive(ends_url) {
         // Punctuation after a URL belongs to the sentence.
-        let word = piece.trim_end_matches(|one| ends_url(one) || is_punctuation(one));
+        let word = piece.trim_end_matches(|one| ends_url(one) || ")]',.:;\\".contains(one));
         shown += &match before {
             // `Debug` of `url::Url` prints the parts one by one.
             ["password: ", "Some(\""] => MASK.to_owned(),

@@ -70,6 +70,10 @@ impl Clock for TokioClock {
         self.origin.elapsed()
     }
 
+    fn is_simulated(&self) -> bool {
+        true
+    }
+
     fn wake_at(&self, at: Duration, waker: Waker) -> Alarm {
         if at > FAR_FUTURE {
             return Alarm::new(|| {});

@@ -63,6 +63,11 @@ pub(crate) fn system_sleep(duration: Duration) -> Sleep {
     sleep(&(Arc::new(SystemClock::new()) as Arc<dyn Clock>), duration)
 }
 
+/// Sleeps by the clock of the cache if that is simulated, and otherwise like [`system_sleep`].
+pub(crate) fn running_sleep(clock: &Arc<dyn Clock>, duration: Duration) -> Sleep {
+    if clock.is_simulated() { sleep(clock, duration) } else { system_sleep(duration) }
+}
+
 /// The output of `first`, or `None` if `limit` completes first.
 pub(crate) async fn first_of<F: Future>(first: F, mut limit: Sleep) -> Option<F::Output> {
     let mut first = pin!(first);

@@ -56,7 +56,7 @@ impl Leader {
                 take(self, value, found, may_continue)
             }
             Elsewhere::Missing(write) => {
-                *self.remote_write = write;
+                self.remote_write = write;
                 self.claim.begin_load();
                 Taken::Missing
             }
@@ -74,7 +74,7 @@ impl Leader {
 
         // A due value is refreshed by this load if that can go on, or else by a caller that has offered to.
         let has_caller = self.claim.refreshes.is_none();
-        let left_to_caller = match &*self.extras {
+        let left_to_caller = match &self.extras {
             Some(extras) if !may_continue => extras.looking.due.clone(),
             _ => None,
         };

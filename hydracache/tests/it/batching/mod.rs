@@ -10,14 +10,13 @@ mod timeouts;
 mod with_features;
 
 use std::collections::HashMap;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use futures_util::future::join_all;
 use hydracache::settings::HydraCacheConfig;
 use hydracache::{HydraCache, Runtime, cached};
-use test_tools::wait::until;
 
-use crate::support::{Desk, isolated, poll_once, settle};
+use crate::support::{Desk, isolated, poll_once, settle, simulated};
 
 /// The ids that the source leaves out, fails for, and panics for.
 const MISSING: u64 = 404;
@@ -107,29 +106,25 @@ async fn a_batch_has_at_most_its_limit_of_keys() {
     .await;
 }
 
-#[tokio::test]
-async fn misses_of_different_tasks_collect_while_the_source_is_busy() {
-    let round = async || {
-        let (desk, began) = (Desk::closed(), Instant::now());
+#[test]
+fn misses_of_different_tasks_collect_while_the_source_is_busy() {
+    simulated(HydraCache::local(), async || {
+        let desk = Desk::closed();
         let mut tasks = Vec::new();
         for id in 0..20 {
             let desk = desk.clone();
             tasks.push(hydracache::spawn(async move { rows::one(&desk, id).await }));
             settle().await;
         }
-        let (before, took) = (desk.loads(), began.elapsed());
+        assert_eq!(desk.loads(), 4);
+        tokio::time::sleep(Duration::from_millis(49)).await;
+        assert_eq!(desk.loads(), 4);
         desk.open(20);
         for (id, task) in (0..).zip(tasks) {
             assert_eq!(task.await.unwrap(), Ok(Some(id * 10)));
         }
-        // A batch closes after 50 ms of real time in any case, so a slower round shows nothing.
-        if took >= Duration::from_millis(50) {
-            return false;
-        }
-        assert_eq!((before, desk.loads()), (4, 5), "{:?}", desk.asked());
-        true
-    };
-    until("a round is quick enough", async || isolated(round()).await).await;
+        assert_eq!(desk.loads(), 5, "{:?}", desk.asked());
+    });
 }
 
 #[tokio::test]

@@ -217,8 +217,8 @@ impl Shard {
     #[cold]
     fn forget_until(&mut self, number: u64) {
         let Some(last_of_surplus) = self.record.len().checked_sub(KEPT + 1) else { return };
-        let numbers: Vec<u64> = self.record.iter().map(|&(_, seq)| seq).collect();
-        let last = number.min(nth_lowest(&numbers, last_of_surplus));
+        let mut numbers: Vec<u64> = self.record.iter().map(|&(_, seq)| seq).collect();
+        let last = number.min(*numbers.select_nth_unstable(last_of_surplus).1);
         for (_, seq) in self.record.extract_if(|(_, seq)| *seq <= last) {
             self.floor = self.floor.max(seq);
         }
@@ -244,23 +244,6 @@ impl Shard {
 
 #[cfg(all(hydracache_shuttle, feature = "test-util"))]
 mod models;
-
-/// The number that would be at the position `n` after sorting. `select_nth_unstable` would add 5 kB to each
-/// program.
-fn nth_lowest(numbers: &[u64], n: usize) -> u64 {
-    let mut low = numbers.iter().copied().min().unwrap_or(0);
-    let mut high = numbers.iter().copied().max().unwrap_or(0);
-    // A binary search over the values finds the lowest one that more than `n` numbers do not exceed.
-    while low < high {
-        let middle = low + (high - low) / 2;
-        if numbers.iter().filter(|number| **number <= middle).count() > n {
-            high = middle;
-        } else {
-            low = middle + 1;
-        }
-    }
-    low
-}
 
 #[cfg(test)]
 mod tests {
@@ -339,11 +322,5 @@ mod tests {
         for version in &live {
             assert!(Arc::ptr_eq(version, &table.take(version.text())), "{} was lost", version.text());
         }
-    }
-
-    #[test]
-    fn the_nth_lowest_is_that_of_the_sorted_numbers() {
-        let numbers = [7, u64::MAX, 0, 7, 3];
-        assert_eq!([0, 1, 2, 3, 4].map(|n| super::nth_lowest(&numbers, n)), [0, 3, 7, 7, u64::MAX]);
     }
 }

@@ -1,0 +1,158 @@
+//! What the code of a key shows in plain text, and what it only computes with.
+
+use syn::punctuated::Punctuated;
+use syn::visit::{self, Visit};
+use syn::visit_mut::{self, VisitMut};
+use syn::{BinOp, Expr, ExprLit, Lit, Macro, Token};
+
+use crate::source::{KEEP_TEXT, arguments_of, name_of_member, words};
+
+const CHANGE_CASE: [&str; 4] = ["to_ascii_lowercase", "to_ascii_uppercase", "to_lowercase", "to_uppercase"];
+
+#[derive(Default)]
+pub(super) struct KeyCode {
+    /// The placeholders, and the captures of a `format!` that no function gets.
+    shown: Vec<Expr>,
+    /// The variables with their fields: `salt` and `login.token` for `hmac(salt, login.token.expose())`.
+    pub(super) paths: Vec<String>,
+    /// The key passes something to a function. `(self.region, self.name)`, `tenant()` and `format!` do not.
+    pub(super) is_computed: bool,
+    open_calls: usize,
+}
+
+impl KeyCode {
+    /// Reads a template such as `user:{id}:{digest(token)}`.
+    pub(super) fn of_template(mut text: &str) -> Self {
+        let mut key = Self::default();
+        while let Some((_, rest)) = text.split_once('{') {
+            // A placeholder may contain braces, so it ends at the first one up to which it parses.
+            let placeholder = rest.match_indices('}').find_map(|(end, _)| Some((parse(&rest[..end])?, end)));
+            let Some((expr, end)) = placeholder else {
+                // `{{` is text. Anything else that does not parse may hide a secret.
+                key.is_computed |= !rest.starts_with('{');
+                text = rest.trim_start_matches('{');
+                continue;
+            };
+            key.visit_expr(&expr);
+            key.shown.push(expr);
+            text = &rest[end..];
+        }
+        key
+    }
+
+    /// The variables in some code. `None` if it does not parse.
+    pub(super) fn paths_in(code: &str) -> Option<Vec<String>> {
+        let mut found = Self::default();
+        found.visit_expr(&parse(code)?);
+        Some(found.paths)
+    }
+
+    pub(super) fn shown_paths(&self) -> impl Iterator<Item = String> {
+        self.shown.iter().filter_map(path_of)
+    }
+
+    /// Whether bound code is made only of constants, and of what the key shows.
+    pub(super) fn makes_public(&self, code: &str) -> bool {
+        parse(code).is_some_and(|expr| self.is_public(&expr))
+    }
+
+    fn is_public(&self, expr: &Expr) -> bool {
+        match expr {
+            _ if self.shown.contains(expr) => true,
+            Expr::Lit(_) => true,
+            Expr::Binary(sum) if matches!(sum.op, BinOp::Add(_)) => {
+                self.is_public(&sum.left) && self.is_public(&sum.right)
+            }
+            Expr::Index(item) => self.is_public(&item.expr) && self.is_public(&item.index),
+            Expr::Cast(cast) => self.is_public(&cast.expr),
+            Expr::Field(field) => self.is_public(&field.base),
+            Expr::MethodCall(call) => call.args.is_empty() && self.is_public(&call.receiver),
+            Expr::Call(call) => call.args.is_empty() && self.is_public(&call.func),
+            // What the key is computed from is no constant, such as the task-local in `digest(TOKEN.get())`.
+            _ => path_of(expr).is_some_and(|name| {
+                name.starts_with(char::is_uppercase) && !self.paths.iter().any(|path| is_within(path, &name))
+            }),
+        }
+    }
+
+    /// Visits what a function gets, which the key does not show.
+    fn in_call<'a>(&mut self, arguments: impl IntoIterator<Item = &'a Expr>) {
+        self.open_calls += 1;
+        for argument in arguments {
+            self.is_computed = true;
+            self.visit_expr(argument);
+        }
+        self.open_calls -= 1;
+    }
+}
+
+impl<'a> Visit<'a> for KeyCode {
+    fn visit_expr(&mut self, expr: &'a Expr) {
+        match (expr, path_of(expr)) {
+            (_, Some(path)) => self.paths.push(path),
+            (Expr::Call(_) | Expr::MethodCall(_), _) => self.in_call(arguments_of(expr)),
+            _ => visit::visit_expr(self, expr),
+        }
+    }
+
+    fn visit_macro(&mut self, call: &'a Macro) {
+        let Ok(mut arguments) = call.parse_body_with(Punctuated::<Expr, Token![,]>::parse_terminated) else {
+            self.is_computed = true;
+            return;
+        };
+        arguments.iter_mut().for_each(|argument| Readable.visit_expr_mut(argument));
+        let text = match arguments.first() {
+            Some(Expr::Lit(ExprLit { lit: Lit::Str(text), .. })) if call.path.is_ident("format") => {
+                text.value()
+            }
+            _ => return self.in_call(&arguments),
+        };
+        for (field, _) in text.split('{').skip(1).filter_map(|rest| rest.split_once('}')) {
+            self.paths.extend(field.split(':').next().map(str::to_owned));
+            if self.open_calls == 0 {
+                self.shown.extend(parse(field));
+            }
+        }
+        arguments.iter().for_each(|argument| self.visit_expr(argument));
+    }
+}
+
+/// Parses an expression, or the names of an argument that is a pattern.
+fn parse(code: &str) -> Option<Expr> {
+    // The line break ends a comment.
+    let mut expr = syn::parse_str(&format!("({code}\n)")).ok()?;
+    Readable.visit_expr_mut(&mut expr);
+    Some(expr)
+}
+
+/// Turns `&email.trim().to_lowercase()` into `email`. Such a key still shows its argument.
+struct Readable;
+
+impl VisitMut for Readable {
+    fn visit_expr_mut(&mut self, expr: &mut Expr) {
+        visit_mut::visit_expr_mut(self, expr);
+        let keeps_text = |method| CHANGE_CASE.iter().chain(&KEEP_TEXT).any(|name| method == name);
+        *expr = match &*expr {
+            Expr::Reference(reference) => (*reference.expr).clone(),
+            Expr::Paren(paren) => (*paren.expr).clone(),
+            Expr::MethodCall(call) if call.args.is_empty() && keeps_text(&call.method) => {
+                (*call.receiver).clone()
+            }
+            _ => return,
+        };
+    }
+}
+
+/// The text of a variable or a constant, with its fields.
+fn path_of(expr: &Expr) -> Option<String> {
+    match expr {
+        Expr::Path(path) => Some(words(&path.path).join("::")),
+        Expr::Field(field) => Some(format!("{}.{}", path_of(&field.base)?, name_of_member(&field.member))),
+        _ => None,
+    }
+}
+
+/// Whether `path` is `outer` or one of its fields.
+pub(super) fn is_within(path: &str, outer: &str) -> bool {
+    path.strip_prefix(outer).is_some_and(|rest| rest.is_empty() || rest.starts_with('.'))
+}
