@@ -119,8 +119,9 @@ impl<'a> Visit<'a> for KeyCode {
 
 /// Parses an expression, or the names of an argument that is a pattern.
 fn parse(code: &str) -> Option<Expr> {
-    // The line break ends a comment.
-    let mut expr = syn::parse_str(&format!("({code}\n)")).ok()?;
+    // The line break ends a comment. A template has `r#type` without its prefix.
+    let with_prefix = |_| syn::parse_str(&format!("r#{}", code.replace('.', ".r#")));
+    let mut expr = syn::parse_str(&format!("({code}\n)")).or_else(with_prefix).ok()?;
     Readable.visit_expr_mut(&mut expr);
     Some(expr)
 }

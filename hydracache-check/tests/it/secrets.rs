@@ -30,6 +30,7 @@ fn a_hashed_token_is_in_no_tag_of_any_function() {
         r#"bind(token).fetch_one => bind(NAMES['"' as usize].to_owned() + token + NAMES['"' as usize]).fetch_one"#,
         r#"bind(token).fetch_one => bind("s".to_owned() /* 5" */ + token).fetch_one"#,
         r#"bind(token).fetch_one => bind("s".to_owned() /* 5" */ + token /* 6" */).fetch_one"#,
+        "bind(token).fetch_one => bind(NAMES[token]).fetch_one",
         "bind(token).fetch_one => bind(PREFIX.to_string() + token).fetch_one",
         "login(token: &str) => login(header: &str); bind(token).fetch_one => bind(parsed).fetch_one",
         "login(token: &str) -> Result<(String, i64), ()> { => login(token: &Secret) -> Result<(String, i64), ()> { find(token.expose()) } \
@@ -56,6 +57,15 @@ fn a_constant_beside_a_hashed_key_is_no_secret() {
         copy.fix().unwrap_err();
         assert_contains(&copy.linked_text(), "logins.token:{token}");
     }
+}
+
+#[test]
+fn an_argument_that_is_named_like_a_keyword_is_no_secret() {
+    let copy = edited(
+        "(key = digest(token)) => ; login(token: => login(r#type:; bind(token).fetch_one => bind(r#type).fetch_one",
+    );
+    copy.fix().unwrap_err();
+    assert_contains(&copy.linked_text(), "logins.token:{token}");
 }
 
 #[test]

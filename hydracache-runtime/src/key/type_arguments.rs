@@ -6,8 +6,6 @@
 //! - In a second tier, a key also has the marker of its [`portable`] form.
 //! - A process that gets a key with an unknown type also invalidates it [`with_own_types`].
 
-use std::sync::OnceLock;
-
 use once_cell::race::OnceBox;
 use xxhash_rust::xxh3::xxh3_64;
 
@@ -22,10 +20,6 @@ const SEPARATOR: &str = "%3A%3A";
 /// The types that keys of this process have had. The lists only grow, so that a call takes no lock.
 static SEEN: [OnceBox<Seen>; 31] = [const { OnceBox::new() }; 31];
 
-/// Points to [`translate`] once a type was seen. So the linker drops that code from a program without generic
-/// functions.
-static TRANSLATE: OnceLock<fn(&str) -> Vec<String>> = OnceLock::new();
-
 /// A type that a key of this process has had.
 struct Seen {
     name: &'static str,
@@ -39,7 +33,6 @@ struct Seen {
 impl Seen {
     #[cold]
     fn new(name: &'static str) -> Self {
-        TRANSLATE.get_or_init(|| translate);
         let mut segment = String::new();
         escape_into(name, |piece| segment.push_str(piece));
         Self { name, portable: without_modules(&segment, SEPARATOR), segment, next: OnceBox::new() }
@@ -92,14 +85,10 @@ pub(crate) fn may_have_moved(key: &str) -> bool {
 }
 
 /// The other keys of this process that a key of another one may mean.
-#[inline]
-pub(crate) fn with_own_types(key: &str) -> Vec<String> {
-    TRANSLATE.get().map_or_else(Vec::new, |translate| translate(key))
-}
-
+///
 /// Replaces each type of a key by each type of this process that differs only in its modules, in all
 /// combinations. Returns nothing if this process has seen all types of the key as they are.
-fn translate(key: &str) -> Vec<String> {
+pub(crate) fn with_own_types(key: &str) -> Vec<String> {
     let (first, types, rest) = split(key);
     if types.split(':').skip(1).all(Seen::has) {
         return Vec::new();

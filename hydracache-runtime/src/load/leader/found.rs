@@ -6,8 +6,6 @@
 //! | due for a refresh, or stale within `stale_while_revalidate` | The caller gets it, and the load goes on in the background. |
 //! | older | It is kept for `stale_on_error`. The leader asks the tier for a newer one, or for the right to load. |
 
-use std::any::Any;
-
 use super::Leader;
 use super::record::Described;
 use crate::base::sync::Arc;
@@ -33,11 +31,6 @@ pub(in crate::load) enum Taken {
     Missing,
 }
 
-type TakeValue = fn(&mut Leader, Unfinished, RemoteValue, bool) -> Taken;
-
-/// Each [`RemoteValue`] brings this pointer along, so that a program without sharing lacks the code.
-pub(crate) const TAKE_VALUE: &(dyn Any + Send + Sync) = &(Leader::take_value as TakeValue);
-
 impl Leader {
     /// Acts on the result of a look into other processes. `may_continue` says that the load can go on after
     /// its caller has got a value.
@@ -50,11 +43,7 @@ impl Leader {
                 self.claim.engine.track_entry(self.claim.key.as_key(), &entry);
                 Taken::Value(self.with_age(entry, Source::Joined))
             }
-            Elsewhere::Found(value, found) => {
-                // This calls `take_value`, but through a pointer, for the reason given at `TAKE_VALUE`.
-                let take = *found.take.downcast_ref::<TakeValue>().expect("it is `TAKE_VALUE`");
-                take(self, value, found, may_continue)
-            }
+            Elsewhere::Found(value, found) => self.take_value(value, found, may_continue),
             Elsewhere::Missing(write) => {
                 self.remote_write = write;
                 self.claim.begin_load();
