@@ -17,8 +17,8 @@ use crate::base::sync::{Arc, PlainMutex};
 use crate::base::time::clock::Tick;
 use crate::base::time::sleep::Sleep;
 
-/// How many poll delays of the schedule show that a load is parked. With several threads one is not enough: the system
-/// may have paused the thread of the load, or the whole process.
+/// How many poll delays of the schedule show that a load is parked. With several threads one is not enough:
+/// the system may have paused the thread of the load, or the whole process.
 fn delays_until_parked() -> u8 {
     let has_one_thread =
         Handle::try_current().is_ok_and(|runtime| runtime.runtime_flavor() == RuntimeFlavor::CurrentThread);
