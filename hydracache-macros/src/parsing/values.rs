@@ -114,3 +114,14 @@ pub(super) fn captured(format: &str) -> Vec<String> {
     }
     names
 }
+
+/// The variable with which an expression such as `user.name.len()` begins.
+pub(crate) fn root(expr: &Expr) -> Option<&syn::Ident> {
+    match expr {
+        Expr::Path(path) => path.path.get_ident(),
+        Expr::Field(field) => root(&field.base),
+        Expr::MethodCall(call) => root(&call.receiver),
+        Expr::Cast(cast) => root(&cast.expr),
+        _ => None,
+    }
+}

@@ -16,7 +16,7 @@ use crate::cached::signature::{Argument, Signature};
 use crate::diagnostics::{Errors, generated, respanned};
 use crate::parsing::template::{self, Piece};
 use crate::parsing::types::{is_number_or_text, opaque};
-use crate::parsing::values::words_of;
+use crate::parsing::values::{root, words_of};
 
 /// The string of a key or a tag.
 #[derive(Debug)]
@@ -457,16 +457,6 @@ fn whole(expr: &Expr) -> Option<&Ident> {
         Expr::Path(path) => path.path.get_ident(),
         Expr::Reference(reference) => whole(&reference.expr),
         Expr::Call(call) if shown(&call.func).ends_with("Serialized") => whole(call.args.first()?),
-        _ => None,
-    }
-}
-
-pub(crate) fn root(expr: &Expr) -> Option<&Ident> {
-    match expr {
-        Expr::Path(path) => path.path.get_ident(),
-        Expr::Field(field) => root(&field.base),
-        Expr::MethodCall(call) => root(&call.receiver),
-        Expr::Cast(cast) => root(&cast.expr),
         _ => None,
     }
 }

@@ -13,6 +13,7 @@ use crate::diagnostics::{Errors, did_you_mean, generated};
 use crate::parsing::shared_options::EMPTY_TAG;
 use crate::parsing::target::result_name;
 use crate::parsing::template::{self, Piece};
+use crate::parsing::values;
 use crate::parsing::variables::free_variables;
 
 /// When a tag is written.
@@ -143,7 +144,7 @@ impl Reading<'_> {
 
     /// The error for a placeholder that is not an argument, and resembles a variable of its loop.
     fn misspelled_variable(&self, placeholder: &Expr, variables: &[Ident]) -> Option<String> {
-        let root = key::root(placeholder)?;
+        let root = values::root(placeholder)?;
         let is_known = root == "self"
             || self.signature.arguments.iter().any(|argument| argument.has_name(root))
             || self.signature.const_parameters().any(|name| name == root);
