@@ -99,6 +99,7 @@ impl Client {
     /// The alternative to `token`, for a server that does not answer an expired token with a 401.
     #[cached(
         ttl = |token| token.expires_at - Duration::from_secs(30),
+        refresh_ahead = "20%", retry_after = "10s", adopt = "clone",
         errors = "1s", max_capacity = 100, memory_only, audit = false
     )]
     pub async fn dated_token(&self) -> Result<Token, Error> {

@@ -70,6 +70,9 @@ fn main() -> Result<()> {
     play(restart_at_a_busy_server)?;
     play(failed_write_in_an_outage)?;
     play(dated_token)?;
+    for (name, fault) in [("500", LoginIsDown), ("silence", LoginIsSilent)] {
+        play(async |scene| due_dated_token(scene, name, fault).await)?;
+    }
     play(token_that_is_about_to_expire)?;
 
     play(async |scene| changed_keys(scene, "new", &[Some("old"), Some("new")], "new").await)?;
@@ -241,6 +244,14 @@ async fn dated_token(scene: &Scene) -> Result<()> {
     scene.upstream.data().expires_in = Some(55);
     let has_token = async |_| scene.client.dated_token().await.is_ok();
     scene.report("logins: a token expires after 55 s", "token", PATIENT, has_token).await;
+    Ok(())
+}
+
+async fn due_dated_token(scene: &Scene, name: &str, fault: Fault) -> Result<()> {
+    scene.client.dated_token().await?;
+    scene.after(Duration::from_mins(51), fault).await;
+    let has_token = async |_| scene.client.dated_token().await.is_ok();
+    scene.report(&format!("logins: a due dated token, {name}"), "token", IMPATIENT, has_token).await;
     Ok(())
 }
 
