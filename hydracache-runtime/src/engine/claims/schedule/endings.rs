@@ -79,25 +79,36 @@ pub(in crate::engine::claims) fn give_up(
     pause: u64,
     now: Tick,
 ) -> Option<GivenUp> {
-    let expected = usual.max(before.answered_in);
     // A load that goes on ends the row with its answer. A cancelled load never answers, so it counts only if
-    // it was late. A multiple of the expected time would exceed ordinary deadlines, and hide real hangs.
+    // it was late.
     let is_cancelled = load.driver != Driver::CallerLeft;
-    let is_late = now >= load.began.plus(expected.max(LEAST_IF_CALLER_LEFT));
-    if is_cancelled && !is_late {
+    if is_cancelled && now < load.began.plus(late_after(usual, before.answered_in)) {
         return None;
     }
-    let in_time = expected.saturating_mul(2).max(LEAST);
+    let in_time = usual.max(before.answered_in).saturating_mul(2).max(LEAST);
     let is_in_a_row = load.began < before.until;
     let since = if is_in_a_row { before.since.min(load.began) } else { load.began };
     let hangs = is_in_a_row && now >= since.plus(in_time);
     Some(GivenUp { since, until: now.plus(pause).plus(in_time), hangs, ..before })
 }
 
+/// How long a healthy source may need for a key whose last load has `answered_in` this time. 0 is unknown.
+///
+/// A multiple of the usual time would exceed ordinary deadlines, and hide real hangs. So would the usual time
+/// itself after a slow warm-up, which is why a quick key has a limit of its own.
+fn late_after(usual: u64, answered_in: u64) -> u64 {
+    match (usual, answered_in) {
+        (0, 0) => LEAST_IF_CALLER_LEFT,
+        (_, 0) => usual,
+        _ => usual.clamp(answered_in, much_longer_than(answered_in)),
+    }
+}
+
 /// Whether [`give_up`] must know that the load of an entry `took` this long. Most entries are spared the
 /// memory for that.
-pub(in crate::engine::claims) fn is_slow_answer(took: u64, usual: Option<u64>) -> bool {
-    took > LEAST_IF_CALLER_LEFT && usual.is_some_and(|usual| took >= usual)
+pub(in crate::engine::claims) fn is_unusual_answer(took: u64, usual: u64) -> bool {
+    let is_slow = took >= usual && took > LEAST_IF_CALLER_LEFT;
+    is_slow || much_longer_than(took) < usual
 }
 
 /// From when a `load` that has lost its caller `now` counts towards a pile-up. `None` for a refresh, and if
