@@ -3,21 +3,20 @@
 use syn::punctuated::Punctuated;
 use syn::visit::{self, Visit};
 use syn::visit_mut::{self, VisitMut};
-use syn::{BinOp, Expr, ExprLit, Lit, Macro, Token};
+use syn::{Expr, ExprLit, Ident, Lit, Macro, Token};
 
-use crate::source::{KEEP_TEXT, arguments_of, name_of_member, words};
+use crate::source::{KEEP_TEXT, arguments_of, last_word, name_of_member, words};
 
 const CHANGE_CASE: [&str; 4] = ["to_ascii_lowercase", "to_ascii_uppercase", "to_lowercase", "to_uppercase"];
 
 #[derive(Default)]
 pub(super) struct KeyCode {
-    /// The placeholders, and the captures of a `format!` that no function gets.
+    /// The placeholders, and the captures of a placeholder that is a `format!`.
     shown: Vec<Expr>,
     /// The variables with their fields: `salt` and `login.token` for `hmac(salt, login.token.expose())`.
     pub(super) paths: Vec<String>,
     /// The key passes something to a function. `(self.region, self.name)`, `tenant()` and `format!` do not.
     pub(super) is_computed: bool,
-    open_calls: usize,
 }
 
 impl KeyCode {
@@ -25,15 +24,23 @@ impl KeyCode {
     pub(super) fn of_template(mut text: &str) -> Self {
         let mut key = Self::default();
         while let Some((_, rest)) = text.split_once('{') {
+            // `{{` is text, except before the space that a printed block begins with.
+            if rest.starts_with('{') && !rest.starts_with("{ ") {
+                text = &rest[1..];
+                continue;
+            }
             // A placeholder may contain braces, so it ends at the first one up to which it parses.
             let placeholder = rest.match_indices('}').find_map(|(end, _)| Some((parse(&rest[..end])?, end)));
             let Some((expr, end)) = placeholder else {
-                // `{{` is text. Anything else that does not parse may hide a secret.
+                // What does not parse may hide a secret.
                 key.is_computed |= !rest.starts_with('{');
                 text = rest.trim_start_matches('{');
                 continue;
             };
             key.visit_expr(&expr);
+            if let Expr::Macro(call) = &expr {
+                key.shown.extend(captures(&call.mac).iter().flatten().filter_map(|field| parse(field)));
+            }
             key.shown.push(expr);
             text = &rest[end..];
         }
@@ -60,29 +67,33 @@ impl KeyCode {
         match expr {
             _ if self.shown.contains(expr) => true,
             Expr::Lit(_) => true,
-            Expr::Binary(sum) if matches!(sum.op, BinOp::Add(_)) => {
-                self.is_public(&sum.left) && self.is_public(&sum.right)
-            }
+            Expr::Binary(both) => self.is_public(&both.left) && self.is_public(&both.right),
+            Expr::Range(range) => range.start.iter().chain(&range.end).all(|end| self.is_public(end)),
             Expr::Index(item) => self.is_public(&item.expr) && self.is_public(&item.index),
             Expr::Cast(cast) => self.is_public(&cast.expr),
+            Expr::Unary(unary) => self.is_public(&unary.expr),
+            Expr::Try(tried) => self.is_public(&tried.expr),
+            Expr::Await(future) => self.is_public(&future.base),
             Expr::Field(field) => self.is_public(&field.base),
             Expr::MethodCall(call) => call.args.is_empty() && self.is_public(&call.receiver),
             Expr::Call(call) => call.args.is_empty() && self.is_public(&call.func),
-            // What the key is computed from is no constant, such as the task-local in `digest(TOKEN.get())`.
-            _ => path_of(expr).is_some_and(|name| {
-                name.starts_with(char::is_uppercase) && !self.paths.iter().any(|path| is_within(path, &name))
-            }),
+            Expr::Path(path) => words(&path.path).first().is_some_and(|name| self.is_constant(name)),
+            _ => false,
         }
+    }
+
+    /// What the key is computed from is no constant, such as the task-local in `digest(TOKEN.get())`.
+    fn is_constant(&self, name: &str) -> bool {
+        let mut parts = self.paths.iter().flat_map(|path| path.split("::"));
+        name.starts_with(char::is_uppercase) && !parts.any(|part| is_within(part, name))
     }
 
     /// Visits what a function gets, which the key does not show.
     fn in_call<'a>(&mut self, arguments: impl IntoIterator<Item = &'a Expr>) {
-        self.open_calls += 1;
         for argument in arguments {
             self.is_computed = true;
             self.visit_expr(argument);
         }
-        self.open_calls -= 1;
     }
 }
 
@@ -90,40 +101,52 @@ impl<'a> Visit<'a> for KeyCode {
     fn visit_expr(&mut self, expr: &'a Expr) {
         match (expr, path_of(expr)) {
             (_, Some(path)) => self.paths.push(path),
-            (Expr::Call(_) | Expr::MethodCall(_), _) => self.in_call(arguments_of(expr)),
+            (Expr::Call(call), _) => {
+                self.visit_expr(&call.func);
+                self.in_call(&call.args);
+            }
+            (Expr::MethodCall(_), _) => self.in_call(arguments_of(expr)),
             _ => visit::visit_expr(self, expr),
         }
     }
 
     fn visit_macro(&mut self, call: &'a Macro) {
-        let Ok(mut arguments) = call.parse_body_with(Punctuated::<Expr, Token![,]>::parse_terminated) else {
+        let Ok(mut arguments) = call.parse_body_with(Arguments::parse_terminated) else {
             self.is_computed = true;
             return;
         };
         arguments.iter_mut().for_each(|argument| Readable.visit_expr_mut(argument));
-        let text = match arguments.first() {
-            Some(Expr::Lit(ExprLit { lit: Lit::Str(text), .. })) if call.path.is_ident("format") => {
-                text.value()
-            }
-            _ => return self.in_call(&arguments),
-        };
-        for (field, _) in text.split('{').skip(1).filter_map(|rest| rest.split_once('}')) {
-            self.paths.extend(field.split(':').next().map(str::to_owned));
-            if self.open_calls == 0 {
-                self.shown.extend(parse(field));
-            }
-        }
+        let Some(fields) = captures(call) else { return self.in_call(&arguments) };
+        self.paths.extend(fields.iter().filter_map(|field| field.split(':').next()).map(str::to_owned));
         arguments.iter().for_each(|argument| self.visit_expr(argument));
     }
+}
+
+type Arguments = Punctuated<Expr, Token![,]>;
+
+/// What stands between the braces in the text of a `format!`. `None` for another macro.
+fn captures(call: &Macro) -> Option<Vec<String>> {
+    let text = match call.parse_body_with(Arguments::parse_terminated).ok()?.first()? {
+        Expr::Lit(ExprLit { lit: Lit::Str(text), .. }) if last_word(&call.path) == "format" => text.value(),
+        _ => return None,
+    };
+    Some(text.split('{').skip(1).filter_map(|rest| Some(rest.split_once('}')?.0.to_owned())).collect())
 }
 
 /// Parses an expression, or the names of an argument that is a pattern.
 fn parse(code: &str) -> Option<Expr> {
     // The line break ends a comment. A template has `r#type` without its prefix.
-    let with_prefix = |_| syn::parse_str(&format!("r#{}", code.replace('.', ".r#")));
-    let mut expr = syn::parse_str(&format!("({code}\n)")).or_else(with_prefix).ok()?;
+    let with_prefixes =
+        |_| syn::parse_str(&code.split('.').map(raw_if_keyword).collect::<Vec<_>>().join("."));
+    let mut expr = syn::parse_str(&format!("({code}\n)")).or_else(with_prefixes).ok()?;
     Readable.visit_expr_mut(&mut expr);
     Some(expr)
+}
+
+fn raw_if_keyword(word: &str) -> String {
+    let raw = format!("r#{word}");
+    let is_name = |text: &str| syn::parse_str::<Ident>(text).is_ok();
+    if !is_name(word) && is_name(&raw) { raw } else { word.to_owned() }
 }
 
 /// Turns `&email.trim().to_lowercase()` into `email`. Such a key still shows its argument.

@@ -31,6 +31,11 @@ fn a_hashed_token_is_in_no_tag_of_any_function() {
         r#"bind(token).fetch_one => bind("s".to_owned() /* 5" */ + token).fetch_one"#,
         r#"bind(token).fetch_one => bind("s".to_owned() /* 5" */ + token /* 6" */).fetch_one"#,
         "bind(token).fetch_one => bind(NAMES[token]).fetch_one",
+        r#"digest(token))] => { let salted = format!("s:{token}");digest(&salted) })]"#,
+        "digest(token))] => digest(&Session::current().token))]; login(token: &str) => login(); \
+            bind(token).fetch_one => bind(Session::current().token).fetch_one",
+        "digest(token))] => digest(crate::TOKEN.get()))]; login(token: &str) => login(); \
+            bind(token).fetch_one => bind(TOKEN.get()).fetch_one",
         "bind(token).fetch_one => bind(PREFIX.to_string() + token).fetch_one",
         "login(token: &str) => login(header: &str); bind(token).fetch_one => bind(parsed).fetch_one",
         "login(token: &str) -> Result<(String, i64), ()> { => login(token: &Secret) -> Result<(String, i64), ()> { find(token.expose()) } \
@@ -52,8 +57,18 @@ fn a_hashed_token_is_in_no_tag_of_any_function() {
 #[test]
 fn a_constant_beside_a_hashed_key_is_no_secret() {
     let sums = [r#""svg+xml (\"+1)""#, r#"PREFIX.to_string() + "guest""#];
-    for constant in ["\"guest\"", "GUEST", "Kind::Guest"].iter().chain(&sums) {
+    let others = ["GUEST.parse::<Name>()?", "CONFIG.read().await.guest.clone()", "&GUEST[1..]"];
+    for constant in ["\"guest\"", "GUEST", "Kind::Guest"].iter().chain(&sums).chain(&others) {
         let copy = edited(&format!("bind(token).fetch_one => bind({constant}).fetch_one"));
+        copy.fix().unwrap_err();
+        assert_contains(&copy.linked_text(), "logins.token:{token}");
+    }
+}
+
+#[test]
+fn a_token_that_the_key_shows_is_no_secret() {
+    for key in [r#""{{{token}}}""#, r#""{{{token}:a}}""#, r#"std::format!("a:{token}")"#] {
+        let copy = edited(&format!("key = digest(token) => key = {key}"));
         copy.fix().unwrap_err();
         assert_contains(&copy.linked_text(), "logins.token:{token}");
     }
