@@ -177,3 +177,23 @@ async fn a_tag_in_lower_case_on_the_read_and_the_write_matches_each_spelling() {
         }
     }
 }
+
+#[hydracache::test]
+async fn a_tag_that_ignores_case_matches_each_spelling() {
+    use hydracache::{IgnoreCase, Tag};
+
+    #[cached(key = IgnoreCase(email), skip(row), tags = [Tag::entity("account", IgnoreCase(email))])]
+    fn seats(row: &AtomicU32, email: &str) -> u32 {
+        row.load(SeqCst)
+    }
+
+    #[invalidates(tags = [Tag::entity("account", IgnoreCase(email))])]
+    fn add_seat(row: &AtomicU32, email: &str) {
+        row.fetch_add(1, SeqCst);
+    }
+
+    let row = AtomicU32::new(0);
+    assert_eq!(seats(&row, "Ida@shop.example"), 0);
+    add_seat(&row, "ida@shop.example");
+    assert_eq!(seats(&row, "Ida@shop.example"), 1);
+}

@@ -8,22 +8,41 @@ use crate::parsing::fragments::is_punct;
 /// but a false one cancels loads without a word. So `crate::name` does not count: in a module, that is often
 /// the uncached function.
 pub(super) fn calls(tokens: TokenStream, name: &Ident, is_associated: bool, is_handle: bool) -> bool {
+    has_name(tokens, name, &|before, after| {
+        let is_own = match before {
+            [.., dot] if is_punct(dot, '.') => is_on_self(before),
+            [.., one, two] if is_punct(one, ':') && is_punct(two, ':') => is_on_self(before),
+            // In an `impl` block, `Row { value: name(id) }` calls a free function. Elsewhere such a call may
+            // lead back.
+            [.., colon] if is_punct(colon, ':') => !is_associated,
+            _ => true,
+        };
+        is_own && continues_call(after, is_handle)
+    })
+}
+
+/// Whether some tokens call `self.name` or `Self::name`.
+pub(super) fn calls_method(tokens: TokenStream, name: &Ident) -> bool {
+    has_name(tokens, name, &|before, after| is_on_self(before) && continues_call(after, false))
+}
+
+/// Whether `name` stands somewhere between tokens that `fit`.
+fn has_name(tokens: TokenStream, name: &Ident, fit: &dyn Fn(&[TokenTree], &[TokenTree]) -> bool) -> bool {
     let tokens: Vec<TokenTree> = tokens.into_iter().collect();
     tokens.iter().enumerate().any(|(at, token)| match token {
-        TokenTree::Group(group) => calls(group.stream(), name, is_associated, is_handle),
-        TokenTree::Ident(ident) if ident == name => {
-            let is_own = match &tokens[..at] {
-                [receiver @ .., dot] if is_punct(dot, '.') => ends_with_self(receiver),
-                [.., owner, one, two] if is_punct(one, ':') && is_punct(two, ':') => is_self(owner),
-                // In an `impl` block, `Row { value: name(id) }` calls a free function. Elsewhere such a call
-                // may lead back.
-                [.., colon] if is_punct(colon, ':') => !is_associated,
-                _ => true,
-            };
-            is_own && continues_call(&tokens[at + 1..], is_handle)
-        }
+        TokenTree::Group(group) => has_name(group.stream(), name, fit),
+        TokenTree::Ident(ident) => ident == name && fit(&tokens[..at], &tokens[at + 1..]),
         _ => false,
     })
+}
+
+/// Whether the tokens before a name end with `self.` or `Self::`.
+fn is_on_self(before: &[TokenTree]) -> bool {
+    match before {
+        [receiver @ .., dot] if is_punct(dot, '.') => ends_with_self(receiver),
+        [.., owner, one, two] => is_punct(one, ':') && is_punct(two, ':') && is_self(owner),
+        _ => false,
+    }
 }
 
 fn is_self(token: &TokenTree) -> bool {

@@ -76,7 +76,7 @@ pub(super) fn refuse(
 /// another.
 fn with_receiver(mut cached: Attribute, args: &Args) -> Attribute {
     if let (Meta::List(list), Some(Receiver::Expr(receiver)), true) =
-        (&mut cached.meta, &args.receiver, args.was_shared)
+        (&mut cached.meta, &args.receiver, args.inherits_receiver)
     {
         let options = &list.tokens;
         list.tokens = quote!(receiver = #receiver, #options);

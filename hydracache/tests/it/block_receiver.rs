@@ -192,3 +192,49 @@ fn a_method_gets_the_parts_of_the_receiver_that_it_can_evaluate() {
         assert_eq!(Shop::price_cache().peek(&shops[1], 10), Some(12));
     });
 }
+
+struct Login {
+    name: &'static str,
+    region: u64,
+}
+
+#[cached_impl(name = "block_receiver.login", receiver = (self.tenant(), self.plan(), self.region))]
+impl Login {
+    #[cached(key = self.name)]
+    fn tenant(&self) -> u64 {
+        self.region + 10
+    }
+
+    #[cached(key = self.name)]
+    fn plan(&self) -> u64 {
+        self.region + 100
+    }
+
+    #[cached]
+    fn quota(&self) -> u64 {
+        self.tenant() + self.plan()
+    }
+}
+
+#[test]
+fn methods_that_compute_the_receiver_together_do_not_call_each_other() {
+    assert_eq!(isolated_sync(|| [1, 2].map(|region| Login { name: "ida", region }.quota())), [112, 114]);
+}
+
+struct Branch {
+    tenant: u64,
+    zone: u8,
+}
+
+#[cached_impl(name = "block_receiver.branch", receiver = Some((self.tenant, user)))]
+impl Branch {
+    #[cached(key = self.zone)]
+    fn plan(&self) -> u64 {
+        self.tenant
+    }
+}
+
+#[test]
+fn a_nested_receiver_keeps_the_parts_that_the_method_can_evaluate() {
+    assert_eq!(isolated_sync(|| [1, 2].map(|tenant| Branch { tenant, zone: 0 }.plan())), [1, 2]);
+}

@@ -79,6 +79,11 @@ mod conflict {
         pub(super) fn account(&self) -> u8 {
             self.1
         }
+
+        #[cfg_attr(test, cached(name = "cfg_attr.inbox", key = page))]
+        pub(super) fn inbox(&self, page: u8) -> u8 {
+            self.1 + page
+        }
     }
 }
 
@@ -100,6 +105,7 @@ fn programs_of_earlier_releases_keep_working() {
     let _scope = runtime_over(HydraCache::local().build()).enter();
     let earlier = Earlier(AtomicU64::new(0), 1);
     assert_eq!([earlier.account(), Earlier(AtomicU64::new(0), 2).account()], [1, 2]);
+    assert_eq!([earlier.inbox(10), Earlier(AtomicU64::new(0), 2).inbox(10)], [11, 12]);
     assert_eq!([earlier.count(), earlier.count(), earlier.sum(), earlier.sum()], [0, 0, 1, 1]);
     assert_eq!((Earlier::double(2), Earlier::double_cache().stats().loads), (4, 1));
 }
