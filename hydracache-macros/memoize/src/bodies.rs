@@ -32,8 +32,8 @@ pub(crate) fn impl_block(item: TokenStream) -> Result<ItemImpl> {
 
 fn is_end_of_member(last: &TokenTree, next: &TokenTree) -> bool {
     let is_block = matches!(last, TokenTree::Group(group) if group.delimiter() == Delimiter::Brace);
-    is_punctuation(last, ';')
-        || (is_block && (is_punctuation(next, '#') || matches!(next, TokenTree::Ident(_))))
+    let is_first_word = matches!(next, TokenTree::Ident(word) if word != "else" && word != "as");
+    is_punctuation(last, ';') || (is_block && (is_punctuation(next, '#') || is_first_word))
 }
 
 fn member(tokens: TokenStream) -> Result<ImplItem> {

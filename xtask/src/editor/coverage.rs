@@ -9,8 +9,9 @@ use cargo_metadata::Message;
 use super::{prepare, probes, source, target, tool};
 use crate::workspace;
 
-/// The accepted forms, in both editions.
-const ACCEPTED: [&[&str]; 2] = [
+/// The accepted forms, in both editions, and those of `#[memoize]`.
+const ACCEPTED: [&[&str]; 3] = [
+    &["rustc", "--package=hydracache-memoize", "--test=it"],
     &["rustc", "--package=hydracache-ui-tests", "--test=pass"],
     &["rustc", "--package=hydracache-edition-2021", "--lib"],
 ];
