@@ -64,16 +64,22 @@ pub(crate) fn system_sleep(duration: Duration) -> Sleep {
 }
 
 /// Sleeps by the clock of the cache if that is simulated, and otherwise like [`system_sleep`].
-pub(crate) fn running_sleep(clock: &Arc<dyn Clock>, duration: Duration) -> Sleep {
-    if clock.is_simulated() { sleep(clock, duration) } else { system_sleep(duration) }
+pub(crate) async fn running_sleep(clock: &Arc<dyn Clock>, duration: Duration) {
+    /// A paused clock of tokio stands still while a blocking task runs, which may wait for this sleep.
+    const STANDSTILL: Duration = Duration::from_secs(5);
+    if clock.is_simulated() {
+        first_of(sleep(clock, duration), system_sleep(duration.saturating_add(STANDSTILL))).await;
+    } else {
+        system_sleep(duration).await;
+    }
 }
 
 /// The output of `first`, or `None` if `limit` completes first.
-pub(crate) async fn first_of<F: Future>(first: F, mut limit: Sleep) -> Option<F::Output> {
-    let mut first = pin!(first);
+pub(crate) async fn first_of<F: Future>(first: F, limit: impl Future<Output = ()>) -> Option<F::Output> {
+    let (mut first, mut limit) = (pin!(first), pin!(limit));
     poll_fn(|context| match first.as_mut().poll(context) {
         Poll::Ready(output) => Poll::Ready(Some(output)),
-        Poll::Pending => Pin::new(&mut limit).poll(context).map(|()| None),
+        Poll::Pending => limit.as_mut().poll(context).map(|()| None),
     })
     .await
 }

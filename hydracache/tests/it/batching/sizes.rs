@@ -8,7 +8,7 @@ use hydracache::testing::ManualClock;
 use hydracache::{HydraCache, cached};
 
 use super::{BAD, Failed, each, query, rows};
-use crate::support::{Desk, isolated, runtime_over, settle};
+use crate::support::{Desk, isolated, runtime_over, settle, simulated};
 
 #[tokio::test]
 async fn one_bad_key_among_500_is_found_by_halving() {
@@ -72,6 +72,17 @@ async fn window(desk: &Desk, ids: &[u64]) -> Result<HashMap<u64, u64>, Failed> {
 #[cached(name = "batching.short_window", bulk = ids, batch, batch_window = "10ms", skip(desk))]
 async fn short_window(desk: &Desk, ids: &[u64]) -> Result<HashMap<u64, u64>, Failed> {
     query(desk, ids).await
+}
+
+#[test]
+fn a_window_ends_while_a_blocking_task_stops_the_paused_clock() {
+    simulated(HydraCache::local(), async || {
+        let (end, ended) = std::sync::mpsc::channel::<()>();
+        let blocking = tokio::task::spawn_blocking(move || ended.recv());
+        assert_eq!(short_window::one(&Desk::default(), 1).await, Ok(Some(10)));
+        end.send(()).unwrap();
+        blocking.await.unwrap().unwrap();
+    });
 }
 
 #[tokio::test]
