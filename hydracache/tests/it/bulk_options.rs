@@ -146,6 +146,7 @@ fn stale_values_replace_an_error_only_if_each_key_has_one() {
         assert_eq!((fallback(source, &[1, 2]).await, source.desk.loads()), (old, 2), "the back-off holds");
         advance(11);
         assert_eq!(fallback(source, &[1, 3]).await, Err(Failure::Down));
+        assert_eq!(fallback::stats().stale_on_error_served, 4, "the failed call has served nothing");
         advance(11);
         source.desk.fail(false);
         source.version.store(9, SeqCst);

@@ -109,6 +109,19 @@ fn past_deadlines_beside_a_valid_one_are_no_problem() {
     });
 }
 
+#[test]
+fn past_deadlines_beside_a_value_that_was_put_are_no_problem() {
+    simulated(HydraCache::local(), async || {
+        token::put(3_600, SystemTime::now() + 60 * MINUTE).fire();
+        for _ in 0..20 {
+            token(3_600).await;
+            token(20).await;
+            sleep(SECOND).await;
+            assert!(!is_listed("the margin"));
+        }
+    });
+}
+
 #[cached(name = "reports.session", ttl = |end| *end)]
 async fn session() -> tokio::time::Instant {
     tokio::time::Instant::now() + 60 * MINUTE
