@@ -46,10 +46,10 @@ pub(crate) enum Form {
     Bulk,
     /// Like `Borrowed`, in a cache with a second tier.
     Tier,
-    /// The function `page` of the README.
+    /// `AdoptedReadme` without `adopt` and `errors`.
     Readme,
     OwnedReadme,
-    /// `Readme` with `adopt` and `errors`.
+    /// The function `page` of the README, with its attribute for outages.
     AdoptedReadme,
     /// The function `user` of the HTTP guide.
     Guide,

@@ -33,7 +33,7 @@ const MANY_KEYS: [(&str, Situation, Form); 6] = [
     ("it is ten times slower for a minute", SLOWER, Form::Owned),
     ("the same with the function of the HTTP guide", SLOWER, Form::Guide),
     ("it hangs for a minute; the function of the HTTP guide", HANG, Form::Guide),
-    ("the same with the function of the README", HANG, Form::Readme),
+    ("the same with the function of the README", HANG, Form::AdoptedReadme),
     ("for three minutes, 3 % of the requests take 30 s, and time out only then", SLOW_TAIL, Form::Owned),
 ];
 
