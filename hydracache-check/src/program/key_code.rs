@@ -11,8 +11,10 @@ const CHANGE_CASE: [&str; 4] = ["to_ascii_lowercase", "to_ascii_uppercase", "to_
 
 #[derive(Default)]
 pub(super) struct KeyCode {
-    /// The placeholders, and the captures of a placeholder that is a `format!`.
+    /// The placeholders, and the captures of a `format!` that no function can get.
     shown: Vec<Expr>,
+    /// The captures of each `format!`.
+    captured: Vec<Expr>,
     /// The variables with their fields: `salt` and `login.token` for `hmac(salt, login.token.expose())`.
     pub(super) paths: Vec<String>,
     /// The key passes something to a function. `(self.region, self.name)`, `tenant()` and `format!` do not.
@@ -24,9 +26,11 @@ impl KeyCode {
     pub(super) fn of_template(mut text: &str) -> Self {
         let mut key = Self::default();
         while let Some((_, rest)) = text.split_once('{') {
-            // `{{` is text, except before the space that a printed block begins with.
-            if rest.starts_with('{') && !rest.starts_with("{ ") {
-                text = &rest[1..];
+            // `{{` is text, except before the space or the line break that a printed block begins with.
+            if let Some(after) = rest.strip_prefix('{')
+                && !after.starts_with(char::is_whitespace)
+            {
+                text = after;
                 continue;
             }
             // A placeholder may contain braces, so it ends at the first one up to which it parses.
@@ -43,6 +47,9 @@ impl KeyCode {
             }
             key.shown.push(expr);
             text = &rest[end..];
+        }
+        if !key.is_computed {
+            key.shown.append(&mut key.captured);
         }
         key
     }
@@ -117,6 +124,7 @@ impl<'a> Visit<'a> for KeyCode {
         };
         arguments.iter_mut().for_each(|argument| Readable.visit_expr_mut(argument));
         let Some(fields) = captures(call) else { return self.in_call(&arguments) };
+        self.captured.extend(fields.iter().filter_map(|field| parse(field)));
         self.paths.extend(fields.iter().filter_map(|field| field.split(':').next()).map(str::to_owned));
         arguments.iter().for_each(|argument| self.visit_expr(argument));
     }

@@ -31,11 +31,6 @@ fn a_hashed_token_is_in_no_tag_of_any_function() {
         r#"bind(token).fetch_one => bind("s".to_owned() /* 5" */ + token).fetch_one"#,
         r#"bind(token).fetch_one => bind("s".to_owned() /* 5" */ + token /* 6" */).fetch_one"#,
         "bind(token).fetch_one => bind(NAMES[token]).fetch_one",
-        r#"digest(token))] => { let salted = format!("s:{token}");digest(&salted) })]"#,
-        "digest(token))] => digest(&Session::current().token))]; login(token: &str) => login(); \
-            bind(token).fetch_one => bind(Session::current().token).fetch_one",
-        "digest(token))] => digest(crate::TOKEN.get()))]; login(token: &str) => login(); \
-            bind(token).fetch_one => bind(TOKEN.get()).fetch_one",
         "bind(token).fetch_one => bind(PREFIX.to_string() + token).fetch_one",
         "login(token: &str) => login(header: &str); bind(token).fetch_one => bind(parsed).fetch_one",
         "login(token: &str) -> Result<(String, i64), ()> { => login(token: &Secret) -> Result<(String, i64), ()> { find(token.expose()) } \
@@ -63,24 +58,6 @@ fn a_constant_beside_a_hashed_key_is_no_secret() {
         copy.fix().unwrap_err();
         assert_contains(&copy.linked_text(), "logins.token:{token}");
     }
-}
-
-#[test]
-fn a_token_that_the_key_shows_is_no_secret() {
-    for key in [r#""{{{token}}}""#, r#""{{{token}:a}}""#, r#"std::format!("a:{token}")"#] {
-        let copy = edited(&format!("key = digest(token) => key = {key}"));
-        copy.fix().unwrap_err();
-        assert_contains(&copy.linked_text(), "logins.token:{token}");
-    }
-}
-
-#[test]
-fn an_argument_that_is_named_like_a_keyword_is_no_secret() {
-    let copy = edited(
-        "(key = digest(token)) => ; login(token: => login(r#type:; bind(token).fetch_one => bind(r#type).fetch_one",
-    );
-    copy.fix().unwrap_err();
-    assert_contains(&copy.linked_text(), "logins.token:{token}");
 }
 
 #[test]
@@ -134,13 +111,19 @@ fn a_key_makes_secrets_only_of_what_it_may_hide() {
         ("by_field &call.token", "id"),
         ("with_setting token", "id"),
         ("by_capture token", "id"),
+        ("by_long_block token", "id"),
         ("readable token", "token id"),
+        ("by_branch token", "token id"),
+        ("in_braces token", "token id"),
+        ("like_a_keyword r#type", "token id"),
         ("of_tenant token", "token id"),
         ("of_gate token", "token id"),
         // The guest's id may be hidden too.
         ("by_two_arguments token", ""),
         ("by_two_fields &call.token", ""),
         ("by_context TOKEN.get()", ""),
+        ("by_context_with_path TOKEN.get()", ""),
+        ("by_current_call Call::current().token", ""),
     ];
     assert_cases(&cases, |case| {
         let (read, parameter) = case.split_once(' ').expect("a read and its parameter");

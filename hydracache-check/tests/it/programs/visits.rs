@@ -22,6 +22,12 @@ struct Call {
     guest: String,
 }
 
+impl Call {
+    fn current() -> Self {
+        Self { token: TOKEN.get().to_owned(), guest: String::new() }
+    }
+}
+
 #[cached(key = std::convert::identity(super::visits::hmac("", token)))]
 fn by_path(token: &str) -> Result<(), ()> {
     body("by_path")
@@ -75,6 +81,40 @@ fn readable(site: u8, token: &str) -> Result<(), ()> {
 #[cached(key = hmac("", TOKEN.get()))]
 fn by_context() -> Result<(), ()> {
     body("by_context")
+}
+
+#[cached(key = hmac("", self::TOKEN.get()))]
+fn by_context_with_path() -> Result<(), ()> {
+    body("by_context_with_path")
+}
+
+#[cached(key = hmac("", &Call::current().token))]
+fn by_current_call() -> Result<(), ()> {
+    body("by_current_call")
+}
+
+/// The compiler prints such a block on several lines.
+#[cached(key = {
+    let token_with_salt_and_pepper = format!("{PEPPER}:{token}");
+    hmac("a constant that makes the block long", &token_with_salt_and_pepper)
+})]
+fn by_long_block(token: &str) -> Result<(), ()> {
+    body("by_long_block")
+}
+
+#[cached(key = if *is_exact { std::format!("is:{token}") } else { std::format!("like:{token}") })]
+fn by_branch(is_exact: bool, token: &str) -> Result<(), ()> {
+    body("by_branch")
+}
+
+#[cached(key = "{{{token}:a}}")]
+fn in_braces(token: &str) -> Result<(), ()> {
+    body("in_braces")
+}
+
+#[cached]
+fn like_a_keyword(r#type: &str) -> Result<(), ()> {
+    body("like_a_keyword")
 }
 
 #[cached(key = (tenant(), token))]
