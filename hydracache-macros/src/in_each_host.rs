@@ -165,3 +165,21 @@ fn code_that_no_rule_has_checked_does_not_build() {
     let block = quote!(impl Repo { #[cached] fn get(&self, _: #unread) {} });
     assert_eq!(cached_impl::expand(quote!(), block).to_string().matches("compile_error").count(), 1);
 }
+
+#[test]
+fn a_body_that_coverage_must_ignore_keeps_that_attribute() {
+    for attribute in [quote!(#[coverage(off)]), quote!(#[cfg_attr(nightly, coverage(off))])] {
+        let block = quote!(impl Repo { #[cached] #attribute fn get(&self) -> u8 { 1 } });
+        let expanded = cached_impl::expand(quote!(receiver = skip), block).to_string();
+        assert_eq!(expanded.matches(&attribute.to_string()).count(), 2, "{expanded}");
+    }
+}
+
+#[test]
+fn a_constant_with_else_gets_no_error_beside_an_unfinished_body() {
+    let block = quote!(impl Repo {
+        const LIMIT: u8 = if QUICK { 1 } else { 60 } as u8;
+        #[cached] fn get(&self) -> u8 { let one = 1 one }
+    });
+    assert!(!cached_impl::expand(quote!(receiver = skip), block).to_string().contains("compile_error"));
+}

@@ -50,3 +50,12 @@ fn code_that_no_rule_has_checked_does_not_build() {
         }
     }
 }
+
+#[test]
+fn a_body_that_coverage_must_ignore_keeps_that_attribute() {
+    for attribute in [quote!(#[coverage(off)]), quote!(#[cfg_attr(nightly, coverage(off))])] {
+        let block = quote!(impl Numbers { #[memoize] #attribute fn double(number: u8) -> u8 { number * 2 } });
+        let expanded = impl_block::expand(quote!(crate = memo), block, Library::Facade).unwrap().to_string();
+        assert_eq!(expanded.matches(&attribute.to_string()).count(), 2, "{expanded}");
+    }
+}

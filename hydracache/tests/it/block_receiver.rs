@@ -222,19 +222,20 @@ fn methods_that_compute_the_receiver_together_do_not_call_each_other() {
 }
 
 struct Branch {
-    tenant: u64,
+    tenant: String,
     zone: u8,
 }
 
-#[cached_impl(name = "block_receiver.branch", receiver = Some((self.tenant, user)))]
+#[cached_impl(name = "block_receiver.branch", receiver = Some((&self.tenant, user)))]
 impl Branch {
     #[cached(key = self.zone)]
-    fn plan(&self) -> u64 {
-        self.tenant
+    fn plan(&self) -> String {
+        self.tenant.clone()
     }
 }
 
 #[test]
 fn a_nested_receiver_keeps_the_parts_that_the_method_can_evaluate() {
-    assert_eq!(isolated_sync(|| [1, 2].map(|tenant| Branch { tenant, zone: 0 }.plan())), [1, 2]);
+    let branches = ["north", "south"].map(|tenant| Branch { tenant: tenant.to_owned(), zone: 0 });
+    assert_eq!(isolated_sync(|| branches.each_ref().map(Branch::plan)), ["north", "south"]);
 }

@@ -83,7 +83,7 @@ fn by_context() -> Result<(), ()> {
     body("by_context")
 }
 
-#[cached(key = hmac("", self::TOKEN.get()))]
+#[cached(key = hmac("", super::visits::TOKEN.get()))]
 fn by_context_with_path() -> Result<(), ()> {
     body("by_context_with_path")
 }
@@ -102,7 +102,7 @@ fn by_long_block(token: &str) -> Result<(), ()> {
     body("by_long_block")
 }
 
-#[cached(key = if *is_exact { std::format!("is:{token}") } else { std::format!("like:{token}") })]
+#[cached(key = if is_exact { std::format!("is:{token}") } else { std::format!("like:{token}") })]
 fn by_branch(is_exact: bool, token: &str) -> Result<(), ()> {
     body("by_branch")
 }
