@@ -223,10 +223,12 @@ fn methods_that_compute_the_receiver_together_do_not_call_each_other() {
 
 struct Branch {
     tenant: String,
+    /// Only its text is a key.
+    host: std::fmt::Error,
     zone: u8,
 }
 
-#[cached_impl(name = "block_receiver.branch", receiver = Some((&self.tenant, user)))]
+#[cached_impl(name = "block_receiver.branch", receiver = Some((&self.tenant, self.zone as char, self.host.to_string(), user)))]
 impl Branch {
     #[cached(key = self.zone)]
     fn plan(&self) -> String {
@@ -234,8 +236,18 @@ impl Branch {
     }
 }
 
+#[cached_impl(name = "block_receiver.template", receiver = ("{self.tenant}-x", self.zone, user))]
+impl Branch {
+    #[cached(key = self.zone)]
+    fn owner(&self) -> String {
+        self.tenant.clone()
+    }
+}
+
 #[test]
 fn a_nested_receiver_keeps_the_parts_that_the_method_can_evaluate() {
-    let branches = ["north", "south"].map(|tenant| Branch { tenant: tenant.to_owned(), zone: 0 });
+    let branches =
+        ["north", "south"].map(|tenant| Branch { tenant: tenant.to_owned(), host: std::fmt::Error, zone: 0 });
     assert_eq!(isolated_sync(|| branches.each_ref().map(Branch::plan)), ["north", "south"]);
+    assert_eq!(isolated_sync(|| branches.each_ref().map(Branch::owner)), ["north", "south"]);
 }

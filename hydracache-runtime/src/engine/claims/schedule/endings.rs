@@ -107,7 +107,8 @@ fn late_after(usual: u64, answered_in: u64) -> u64 {
 /// Whether [`give_up`] must know that the load of an entry `took` this long. Most entries are spared the
 /// memory for that.
 pub(in crate::engine::claims) fn is_unusual_answer(took: u64, usual: u64) -> bool {
-    let is_slow = took >= usual && took > LEAST_IF_CALLER_LEFT.min(usual.saturating_mul(2));
+    // This load has already raised the usual time, to at most its double.
+    let is_slow = took > usual || (took == usual && took > LEAST_IF_CALLER_LEFT);
     is_slow || much_longer_than(took) < usual
 }
 
