@@ -34,8 +34,9 @@ impl Clues {
 
 /// Whether a word of `text` contains the name of a tag: `following` and `unfollow` mention `follows`.
 fn mentions(text: &str, name: &str) -> bool {
-    let stem = name.trim_end_matches('s').to_lowercase();
-    stem.len() >= 3 && text.to_lowercase().contains(&stem)
+    // `to_lowercase` would link the case tables of Unicode into every program.
+    let stem = name.trim_end_matches('s').to_ascii_lowercase();
+    stem.len() >= 3 && text.to_ascii_lowercase().contains(&stem)
 }
 
 #[cfg(test)]

@@ -39,6 +39,11 @@ use crate::key::KeyRef;
 pub(crate) use effects::before_body;
 pub(crate) use replay::{replay_after_write, replay_after_write_blocking};
 
+/// The audit's [`CheckMany`](engine::CheckMany).
+pub(crate) fn check_many(answers: Vec<(usize, Checked)>) -> Box<dyn BulkCheck> {
+    Box::new(CheckingMany::new(answers.into_iter().map(|(at, answer)| (at, Check::new(answer))).collect()))
+}
+
 impl Checker for Auditor {
     fn is_dry_run(&self) -> bool {
         Self::is_dry_run(self)
@@ -74,12 +79,6 @@ impl Checker for Auditor {
 
     fn check(&self, answer: Checked) -> Box<dyn engine::Check> {
         Box::new(Checking::new(Check::new(answer)))
-    }
-
-    fn check_many(&self, answers: Vec<(usize, Checked)>) -> Box<dyn BulkCheck> {
-        Box::new(CheckingMany::new(
-            answers.into_iter().map(|(at, answer)| (at, Check::new(answer))).collect(),
-        ))
     }
 
     /// Records what the checks of the entry need to know about its load.
