@@ -87,7 +87,7 @@ pub(crate) struct LagWindow {
 
 impl LagWindow {
     /// The end of a value that may lack these changes. `None` if the source had them all when the load began.
-    fn end(&self, changes: impl Iterator<Item = Changed>) -> Option<Tick> {
+    fn end(&self, changes: &mut dyn Iterator<Item = Changed>) -> Option<Tick> {
         changes.filter_map(|changed| self.end_by_name(changed)).min()
     }
 
@@ -111,7 +111,7 @@ impl LagWindow {
 
     /// As [`end`](Self::end), for the markers of the second tier.
     pub(crate) fn end_by_markers(&self, markers: impl Iterator<Item = Marker>) -> Option<Tick> {
-        self.end(markers.filter_map(|marker| self.changes_by(marker)))
+        self.end(&mut markers.filter_map(|marker| self.changes_by(marker)))
     }
 
     /// The changes that a marker may stand for. Even a marker that was only created counts as one change,
@@ -217,7 +217,7 @@ impl Engine {
         }
         let window = self.lag_window(spec.settings.lag, began);
         let inner = spec.dependencies.iter().flat_map(|all| all.changes(has_markers));
-        window.end(self.changes_of(key, &spec.tags, has_markers).chain(inner))
+        window.end(&mut self.changes_of(key, &spec.tags, has_markers).chain(inner))
     }
 
     fn lag_window(&self, lag: u64, began: Tick) -> LagWindow {

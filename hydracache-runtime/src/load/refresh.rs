@@ -142,7 +142,7 @@ pub(crate) fn spawn_blocking_refresh(
             event_loop.in_background(Duration::ZERO, run);
         } else if let Some(runtime) = runtime {
             runtime.spawn_blocking(run);
-        } else if let Err(error) = start_thread("hydracache-refresh", Box::new(run)) {
+        } else if let Err(error) = start_thread("hydracache-refresh", run) {
             tracing::warn!(target: "hydracache_runtime::load::background", %error, "a value could not be refreshed");
         }
     }));

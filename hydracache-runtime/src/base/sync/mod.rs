@@ -43,9 +43,8 @@ mod steps {
 
 pub(crate) use steps::{AtomicBool, AtomicU64, Event, Handle, Mutex, StaticU64, block_on, thread_local};
 
-/// Starts a detached thread. Not generic, because each use of `Builder::spawn` adds kilobytes to a program.
-#[inline(never)]
-pub(crate) fn start_thread(name: &str, work: Box<dyn FnOnce() + Send>) -> std::io::Result<()> {
+/// Starts a detached thread.
+pub(crate) fn start_thread(name: &str, work: impl FnOnce() + Send + 'static) -> std::io::Result<()> {
     std::thread::Builder::new().name(name.into()).spawn(work).map(drop)
 }
 

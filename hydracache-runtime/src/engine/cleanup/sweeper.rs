@@ -189,7 +189,7 @@ fn start() {
     }
     if let Some(event_loop) = EventLoop::current() {
         run_on(event_loop);
-    } else if let Err(error) = start_thread("hydracache-sweeper", Box::new(run)) {
+    } else if let Err(error) = start_thread("hydracache-sweeper", run) {
         RUNS_IN.store(0, Ordering::Relaxed);
         tracing::warn!(target: LOG_TARGET, %error, "the sweeper thread could not be started; dead entries stay until they are evicted");
     }
