@@ -122,8 +122,6 @@ fn a_key_makes_secrets_only_of_what_it_may_hide() {
         ("by_two_arguments token", ""),
         ("by_two_fields &call.token", ""),
         ("by_context TOKEN.get()", ""),
-        ("by_context_with_path TOKEN.get()", ""),
-        ("by_current_call Call::current().token", ""),
     ];
     assert_cases(&cases, |case| {
         let (read, parameter) = case.split_once(' ').expect("a read and its parameter");
@@ -170,4 +168,14 @@ fn a_tag_that_has_the_token_is_surplus() {
 #[test]
 fn a_key_that_shows_its_value_makes_no_secret() {
     assert_eq!(listed(program("released/readable_keys"), "surplus_tag"), "");
+}
+
+#[test]
+fn what_a_key_is_computed_from_is_no_constant() {
+    let cases = [("by_context_with_path TOKEN.get()", "id"), ("by_current_call Call::current().token", "id")];
+    assert_cases(&cases, |case| {
+        let (read, parameter) = case.split_once(' ').expect("a read and its parameter");
+        let text = VISITS.replace(&format!("body(\"{read}\")"), &visit_by(parameter));
+        columns_in_tags(&text.replace("body(\"of_tenant\")", &visit_by("token")))
+    });
 }
