@@ -29,7 +29,7 @@ fn a_hashed_token_is_in_no_tag_of_any_function() {
         r#"bind(token).fetch_one => bind("\\".to_owned() + token + "\"").fetch_one"#,
         r#"bind(token).fetch_one => bind(NAMES['"' as usize].to_owned() + token + NAMES['"' as usize]).fetch_one"#,
         r#"bind(token).fetch_one => bind("s".to_owned() /* 5" */ + token).fetch_one"#,
-        r#"bind(token).fetch_one => bind("s".to_owned() /* 5" */ + token /* 6" */).fetch_one"#,
+        r#"bind(token).fetch_one => bind("s".to_owned() /* 5" */ + token /* 6" */ + "s").fetch_one"#,
         "bind(token).fetch_one => bind(NAMES[token]).fetch_one",
         "bind(token).fetch_one => bind(PREFIX.to_string() + token).fetch_one",
         "login(token: &str) => login(header: &str); bind(token).fetch_one => bind(parsed).fetch_one",
