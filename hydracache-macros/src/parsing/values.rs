@@ -99,7 +99,7 @@ fn words(tokens: TokenStream, is_in_macro: bool) -> Vec<String> {
 }
 
 /// The names that a format string captures.
-pub(super) fn captured(format: &str) -> Vec<String> {
+pub(crate) fn captured(format: &str) -> Vec<String> {
     let mut names = Vec::new();
     for (placeholder, _) in
         format.replace("{{", "").split('{').skip(1).filter_map(|rest| rest.split_once('}'))

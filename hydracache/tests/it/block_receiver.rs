@@ -251,3 +251,73 @@ fn a_nested_receiver_keeps_the_parts_that_the_method_can_evaluate() {
     assert_eq!(isolated_sync(|| branches.each_ref().map(Branch::plan)), ["north", "south"]);
     assert_eq!(isolated_sync(|| branches.each_ref().map(Branch::owner)), ["north", "south"]);
 }
+
+#[derive(Clone, Copy, KeySegment)]
+struct Scope {
+    tenant: u8,
+    team: Option<u8>,
+    user: u8,
+}
+
+/// A key only through `Serialized`.
+#[derive(serde::Serialize)]
+struct Settings(u8);
+
+struct Office {
+    base: Scope,
+    settings: Settings,
+    zone: u8,
+}
+
+/// A block for each receiver. Its method lacks `user`, and returns the tenant that it ran for.
+macro_rules! blocks {
+    ($this:ident; $($name:ident($($receiver:tt)*),)*) => {
+        $(#[cached_impl(name = "block_receiver.office", receiver = $($receiver)*)]
+        impl Office {
+            #[cached(key = $this.zone)]
+            fn $name(&$this) -> u8 {
+                $this.base.tenant
+            }
+        })*
+
+        const BLOCKS: &[(&str, fn(&Office) -> u8)] = &[$((stringify!($name), Office::$name)),*];
+    };
+}
+
+blocks! { self;
+    beside_none(Scope { tenant: self.base.tenant, team: None, user }),
+    beside_a_default(Scope { tenant: self.base.tenant, team: Default::default(), user }),
+    from_a_base(Scope { user: self.zone, ..self.base }),
+    from_a_base_with_the_argument(Scope { user, ..self.base }),
+    serialized(Serialized(&(&self.settings, user))),
+    formatted(format!("{}:{user}", self.base.tenant)),
+    ignoring_case((self.base.tenant, IgnoreCase(user))),
+    passed_to_the_argument(user.wrapping_add(self.base.tenant)),
+}
+
+#[test]
+fn each_form_of_receiver_tells_instances_apart() {
+    let offices = [1, 2].map(|tenant| Office {
+        base: Scope { tenant, team: None, user: 0 },
+        settings: Settings(tenant),
+        zone: 0,
+    });
+    for (name, method) in BLOCKS {
+        assert_eq!(isolated_sync(|| offices.each_ref().map(method)), [1, 2], "{name}");
+    }
+}
+
+struct Host(&'static str);
+
+#[cached_impl(name = "block_receiver.host", receiver = self.as_str())]
+impl Host {
+    #[cached(key = self.0)]
+    fn as_str(&self) -> String {
+        self.0.to_uppercase()
+    }
+}
+
+#[test]
+fn a_cached_method_with_the_name_of_a_conversion_does_not_call_itself() {
+    assert_eq!(isolated_sync(|| Host("ida").as_str()), "IDA");
+}

@@ -1,0 +1,119 @@
+//! What a method can evaluate of the receiver of its block.
+
+use quote::ToTokens;
+use syn::punctuated::Punctuated;
+use syn::{Expr, ExprLit, FnArg, Ident, Lit, Macro, Signature, Token, parse_quote};
+
+use super::parts::{children, name_of, parts};
+use crate::cached::recursion::calls_method;
+use crate::diagnostics::{respanned, spelled};
+use crate::parsing::target::is_type;
+use crate::parsing::values::{captured, mentions, root};
+
+/// The place where a key is computed.
+pub(super) struct Method<'a> {
+    signature: &'a Signature,
+    /// The methods that the key must not call.
+    forbidden: &'a [Ident],
+}
+
+impl<'a> Method<'a> {
+    pub(super) fn new(signature: &'a Signature, receiver: &Expr, cached_methods: &'a [Ident]) -> Self {
+        // Methods that compute the receiver together would call each other without end.
+        let calls_it = |expr: &Expr| calls_method(expr.to_token_stream(), &signature.ident);
+        let computes_it = calls_it(receiver) || parts(receiver, signature).iter().any(calls_it);
+        Self { signature, forbidden: if computes_it { cached_methods } else { &[] } }
+    }
+
+    /// Whether an expression neither calls a forbidden method, nor uses an argument that only other methods
+    /// have.
+    pub(super) fn can_evaluate(&self, expr: &Expr) -> bool {
+        root(expr).is_none_or(|name| self.knows(name))
+            && !self.forbidden.iter().any(|method| calls_method(expr.to_token_stream(), method))
+            && self.operands(expr).iter().all(|operand| self.can_evaluate(operand))
+    }
+
+    /// The largest pieces of an expression that the method can evaluate. `self.host.to_string()` may be a key
+    /// where its part `self.host` is none.
+    pub(super) fn usable_pieces(&self, expr: &Expr) -> Vec<Expr> {
+        if parts(expr, self.signature).is_empty() {
+            return Vec::new();
+        }
+        if self.can_evaluate(expr) {
+            // Behind a `&`, a template would be plain text.
+            return vec![if matches!(expr, Expr::Lit(_)) { expr.clone() } else { parse_quote!(&(#expr)) }];
+        }
+        let pieces: Vec<_> = self.operands(expr).iter().flat_map(|it| self.usable_pieces(it)).collect();
+        match expr {
+            // The pieces may have only `Serialize`.
+            Expr::Call(syn::ExprCall { func, .. }) if is_named(func, "Serialized") => {
+                vec![parse_quote!(#func(&(#(#pieces,)*)))]
+            }
+            _ => pieces,
+        }
+    }
+
+    fn knows(&self, name: &Ident) -> bool {
+        let declares = |input: &FnArg| match input {
+            FnArg::Typed(input) => mentions(&input.pat.to_token_stream(), &name.to_string()),
+            FnArg::Receiver(_) => name == "self",
+        };
+        is_type(name) || self.signature.inputs.iter().any(declares)
+    }
+
+    /// The values from which an expression is computed, whether or not the result contains them in full.
+    fn operands(&self, expr: &Expr) -> Vec<Expr> {
+        match expr {
+            _ if root(expr).is_some_and(|name| !self.knows(name)) => arguments_with_self(expr),
+            // A cached method with the name of a conversion.
+            Expr::MethodCall(call) if spelled(&call.receiver) == "self" => Vec::new(),
+            Expr::Struct(value) => {
+                value.fields.iter().map(|field| &field.expr).chain(value.rest.as_deref()).cloned().collect()
+            }
+            Expr::Call(call) if is_named(&call.func, "IgnoreCase") => call.args.iter().cloned().collect(),
+            Expr::Macro(call) if call.mac.path.is_ident("format") => format_values(&call.mac),
+            _ => children(expr, self.signature).unwrap_or_default(),
+        }
+    }
+}
+
+fn is_named(function: &Expr, name: &str) -> bool {
+    name_of(function).is_some_and(|last| last == name)
+}
+
+/// The `&self.tenant` in a chain such as `user.scoped(&self.tenant).id`.
+fn arguments_with_self(chain: &Expr) -> Vec<Expr> {
+    match chain {
+        Expr::Field(syn::ExprField { base: inner, .. }) | Expr::Cast(syn::ExprCast { expr: inner, .. }) => {
+            arguments_with_self(inner)
+        }
+        Expr::MethodCall(call) => {
+            let mut all = arguments_with_self(&call.receiver);
+            all.extend(call.args.iter().filter(|it| mentions(&it.to_token_stream(), "self")).cloned());
+            all
+        }
+        _ => Vec::new(),
+    }
+}
+
+/// The arguments of a `format!`, and the variables that its text captures.
+fn format_values(call: &Macro) -> Vec<Expr> {
+    let parsed = call.parse_body_with(Punctuated::<Expr, Token![,]>::parse_terminated);
+    let mut arguments = parsed.unwrap_or_default().into_iter();
+    let Some(Expr::Lit(ExprLit { lit: Lit::Str(text), .. })) = arguments.next() else { return Vec::new() };
+    let (mut values, mut names) = (Vec::new(), captured(&text.value()));
+    for argument in arguments {
+        if let Expr::Assign(named) = argument {
+            names.retain(|name| *name != spelled(&named.left));
+            values.push(*named.right);
+        } else {
+            values.push(argument);
+        }
+    }
+    for name in names {
+        let tokens = respanned(name.parse().unwrap_or_default(), &|_| text.span());
+        // A position, as in `{0}`, is no variable.
+        values.extend(syn::parse2(tokens).map(Expr::Path));
+    }
+    values
+}
