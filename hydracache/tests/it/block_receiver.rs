@@ -259,9 +259,15 @@ struct Scope {
     user: u8,
 }
 
-/// A key only through `Serialized`.
+/// A key only through `Serialized` or as text.
 #[derive(serde::Serialize)]
 struct Settings(u8);
+
+impl std::fmt::Display for Settings {
+    fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        self.0.fmt(formatter)
+    }
+}
 
 struct Office {
     base: Scope,
@@ -292,6 +298,10 @@ blocks! { self;
     serialized(Serialized(&(&self.settings, user))),
     formatted(format!("{}:{user}", self.base.tenant)),
     ignoring_case((self.base.tenant, IgnoreCase(user))),
+    formatted_with_options(format!("{:03}:{user}", self.base.tenant)),
+    displayed(format!("{}:{user}", self.settings)),
+    converted(Scope { tenant: 0, team: self.base.tenant.into(), user }),
+    in_a_closure(user.unwrap_or_else(|| self.base.tenant)),
     passed_to_the_argument(user.wrapping_add(self.base.tenant)),
 }
 

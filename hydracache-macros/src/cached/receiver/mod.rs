@@ -6,9 +6,8 @@ mod pieces;
 use quote::ToTokens;
 use syn::{Expr, Ident, Signature};
 
-use self::parts::parts;
+use self::parts::{is_covered, parts};
 use self::pieces::Method;
-use crate::diagnostics::spelled;
 use crate::parsing::template;
 use crate::parsing::values::mentions;
 
@@ -30,8 +29,7 @@ pub(super) fn missing_from(
     let method = Method::new(signature, receiver, cached_methods);
     let pieces = method.usable_pieces(receiver);
     let usable = syn::parse_quote!((#(#pieces,)*));
-    let of_key: Vec<_> = parts(key, signature).iter().map(spelled).collect();
-    if parts(&usable, signature).iter().all(|part| of_key.contains(&spelled(part))) {
+    if is_covered(&usable, &parts(key, signature), signature) {
         None
     } else if method.can_evaluate(receiver) {
         Some(receiver.clone())
@@ -45,6 +43,7 @@ mod tests {
     use syn::parse_quote as expr;
 
     use super::*;
+    use crate::diagnostics::spelled;
 
     #[test]
     fn only_the_whole_receiver_counts() {
@@ -88,6 +87,9 @@ mod tests {
             (&expr!((self.tenant, SCHEMA)), expr!(self.tenant), true),
             (&expr!((self.tenant, Context::new())), expr!(self.tenant), true),
             (&expr!(Scope { tenant: self.tenant, ..Default::default() }), expr!(self.tenant), false),
+            (&expr!(Scope { tenant: self.tenant, ..Scope::default() }), expr!(self.tenant), false),
+            (&expr!(Scope { id, ..self.base }), expr!((self.base, id)), false),
+            (&expr!(Scope { id, ..self.base }), expr!(self.base), true),
             (&expr!(Scope { id, ..self.base }), expr!(Scope { id, ..self.base }), false),
             (&expr!(Scope { id, ..self.base }), expr!((id, Scope { tenant: 0, ..self.base })), true),
             (&expr!(format!("{}:{user}", self.tenant)), expr!(self.tenant), false),

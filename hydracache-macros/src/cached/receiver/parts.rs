@@ -19,12 +19,24 @@ pub(super) fn parts(expr: &Expr, signature: &Signature) -> Vec<Expr> {
     let Some(children) = children(expr, signature) else { return vec![expr.clone()] };
     let mut all: Vec<_> = children.iter().flat_map(|child| parts(child, signature)).collect();
     // Only the struct as a whole says which fields come from `..base`.
-    if let Expr::Struct(ExprStruct { rest: Some(base), .. }) = expr
-        && !is_constant(base)
-    {
+    if base_of(expr).is_some() {
         all.push(expr.clone());
     }
     all
+}
+
+/// Whether each part of an expression is among some `known` parts.
+pub(super) fn is_covered(expr: &Expr, known: &[Expr], signature: &Signature) -> bool {
+    parts(expr, signature).iter().all(|part| {
+        known.iter().any(|it| spelled(it) == spelled(part))
+            || base_of(part).is_some_and(|base| is_covered(base, known, signature))
+    })
+}
+
+/// The `base` in `Scope { id, ..base }`, unless it is a default.
+pub(super) fn base_of(expr: &Expr) -> Option<&Expr> {
+    let Expr::Struct(ExprStruct { rest: Some(base), .. }) = expr else { return None };
+    if spelled(base).ends_with("::default()") { None } else { Some(base) }
 }
 
 /// One level of the [`parts`]. `None` for an expression that is a part itself.

@@ -4,7 +4,7 @@ use quote::ToTokens;
 use syn::punctuated::Punctuated;
 use syn::{Expr, ExprLit, FnArg, Ident, Lit, Macro, Signature, Token, parse_quote};
 
-use super::parts::{children, name_of, parts};
+use super::parts::{base_of, children, name_of, parts};
 use crate::cached::recursion::calls_method;
 use crate::diagnostics::{respanned, spelled};
 use crate::parsing::target::is_type;
@@ -39,11 +39,25 @@ impl<'a> Method<'a> {
         if parts(expr, self.signature).is_empty() {
             return Vec::new();
         }
+        // Without its place, the result has no type.
+        if let Expr::MethodCall(call) = expr
+            && call.method == "into"
+        {
+            return self.usable_pieces(&call.receiver);
+        }
         if self.can_evaluate(expr) {
             // Behind a `&`, a template would be plain text.
             return vec![if matches!(expr, Expr::Lit(_)) { expr.clone() } else { parse_quote!(&(#expr)) }];
         }
-        let pieces: Vec<_> = self.operands(expr).iter().flat_map(|it| self.usable_pieces(it)).collect();
+        let mut pieces = Vec::new();
+        for operand in self.operands(expr) {
+            if is_plain_format(expr) && self.can_evaluate(&operand) {
+                // The operand may have only `Display`.
+                pieces.push(parse_quote!(format!("{}", #operand)));
+            } else {
+                pieces.extend(self.usable_pieces(&operand));
+            }
+        }
         match expr {
             // The pieces may have only `Serialize`.
             Expr::Call(syn::ExprCall { func, .. }) if is_named(func, "Serialized") => {
@@ -68,7 +82,7 @@ impl<'a> Method<'a> {
             // A cached method with the name of a conversion.
             Expr::MethodCall(call) if spelled(&call.receiver) == "self" => Vec::new(),
             Expr::Struct(value) => {
-                value.fields.iter().map(|field| &field.expr).chain(value.rest.as_deref()).cloned().collect()
+                value.fields.iter().map(|field| &field.expr).chain(base_of(expr)).cloned().collect()
             }
             Expr::Call(call) if is_named(&call.func, "IgnoreCase") => call.args.iter().cloned().collect(),
             Expr::Macro(call) if call.mac.path.is_ident("format") => format_values(&call.mac),
@@ -81,6 +95,14 @@ fn is_named(function: &Expr, name: &str) -> bool {
     name_of(function).is_some_and(|last| last == name)
 }
 
+/// Whether an expression is a `format!` whose placeholders have no options.
+fn is_plain_format(expr: &Expr) -> bool {
+    let Expr::Macro(call) = expr else { return false };
+    let Some(text) = call.mac.tokens.clone().into_iter().next() else { return false };
+    let has_options = |field: &str| field.split_once('}').is_some_and(|(inside, _)| inside.contains(':'));
+    call.mac.path.is_ident("format") && !text.to_string().split('{').skip(1).any(has_options)
+}
+
 /// The `&self.tenant` in a chain such as `user.scoped(&self.tenant).id`.
 fn arguments_with_self(chain: &Expr) -> Vec<Expr> {
     match chain {
@@ -89,7 +111,12 @@ fn arguments_with_self(chain: &Expr) -> Vec<Expr> {
         }
         Expr::MethodCall(call) => {
             let mut all = arguments_with_self(&call.receiver);
-            all.extend(call.args.iter().filter(|it| mentions(&it.to_token_stream(), "self")).cloned());
+            for argument in call.args.iter().filter(|it| mentions(&it.to_token_stream(), "self")) {
+                all.push(match argument {
+                    Expr::Closure(closure) if closure.inputs.is_empty() => (*closure.body).clone(),
+                    _ => argument.clone(),
+                });
+            }
             all
         }
         _ => Vec::new(),
