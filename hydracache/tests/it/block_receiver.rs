@@ -293,8 +293,8 @@ macro_rules! blocks {
 blocks! { self;
     beside_none(Scope { tenant: self.base.tenant, team: None, user }),
     beside_a_default(Scope { tenant: self.base.tenant, team: Default::default(), user }),
-    from_a_base(Scope { user: self.zone, ..self.base }),
-    from_a_base_with_the_argument(Scope { user, ..self.base }),
+    with_a_base(Scope { user: self.zone, ..self.base }),
+    with_a_base_and_the_argument(Scope { user, ..self.base }),
     serialized(Serialized(&(&self.settings, user))),
     formatted(format!("{}:{user}", self.base.tenant)),
     ignoring_case((self.base.tenant, IgnoreCase(user))),

@@ -27,9 +27,10 @@ pub(super) fn missing_from(
         return Some(receiver.clone());
     }
     let method = Method::new(signature, receiver, cached_methods);
-    let pieces = method.usable_pieces(receiver);
+    let of_key = parts(key, signature);
+    let pieces = method.usable_pieces(receiver, &of_key);
     let usable = syn::parse_quote!((#(#pieces,)*));
-    if is_covered(&usable, &parts(key, signature), signature) {
+    if is_covered(&usable, &of_key, signature) {
         None
     } else if method.can_evaluate(receiver) {
         Some(receiver.clone())
@@ -92,6 +93,9 @@ mod tests {
             (&expr!(Scope { id, ..self.base }), expr!(self.base), true),
             (&expr!(Scope { id, ..self.base }), expr!(Scope { id, ..self.base }), false),
             (&expr!(Scope { id, ..self.base }), expr!((id, Scope { tenant: 0, ..self.base })), true),
+            (&expr!(Own(self.name.into(), user)), expr!(Own(self.name.into(), 0)), false),
+            (&expr!(user.unwrap_or_else(|| self.zone)), expr!(self.zone), false),
+            (&expr!(user.unwrap_or_else(|| self.guest())), expr!(self.guest()), true),
             (&expr!(format!("{}:{user}", self.tenant)), expr!(self.tenant), false),
             (&expr!(format!("{0}:{user}", self.tenant, user = name)), expr!(self.tenant), true),
             (&expr!(format!("{self}:{user}")), expr!(self.tenant), true),

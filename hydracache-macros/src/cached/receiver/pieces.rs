@@ -4,7 +4,7 @@ use quote::ToTokens;
 use syn::punctuated::Punctuated;
 use syn::{Expr, ExprLit, FnArg, Ident, Lit, Macro, Signature, Token, parse_quote};
 
-use super::parts::{base_of, children, name_of, parts};
+use super::parts::{base_of, children, is_covered, name_of, parts};
 use crate::cached::recursion::calls_method;
 use crate::diagnostics::{respanned, spelled};
 use crate::parsing::target::is_type;
@@ -35,15 +35,18 @@ impl<'a> Method<'a> {
 
     /// The largest pieces of an expression that the method can evaluate. `self.host.to_string()` may be a key
     /// where its part `self.host` is none.
-    pub(super) fn usable_pieces(&self, expr: &Expr) -> Vec<Expr> {
+    pub(super) fn usable_pieces(&self, expr: &Expr, of_key: &[Expr]) -> Vec<Expr> {
         if parts(expr, self.signature).is_empty() {
             return Vec::new();
         }
-        // Without its place, the result has no type.
+        // Outside of its place, the result has no type. So its source joins a key that lacks the result.
         if let Expr::MethodCall(call) = expr
             && call.method == "into"
         {
-            return self.usable_pieces(&call.receiver);
+            if is_covered(expr, of_key, self.signature) {
+                return Vec::new();
+            }
+            return self.usable_pieces(&call.receiver, of_key);
         }
         if self.can_evaluate(expr) {
             // Behind a `&`, a template would be plain text.
@@ -55,7 +58,7 @@ impl<'a> Method<'a> {
                 // The operand may have only `Display`.
                 pieces.push(parse_quote!(format!("{}", #operand)));
             } else {
-                pieces.extend(self.usable_pieces(&operand));
+                pieces.extend(self.usable_pieces(&operand, of_key));
             }
         }
         match expr {
@@ -113,13 +116,25 @@ fn arguments_with_self(chain: &Expr) -> Vec<Expr> {
             let mut all = arguments_with_self(&call.receiver);
             for argument in call.args.iter().filter(|it| mentions(&it.to_token_stream(), "self")) {
                 all.push(match argument {
-                    Expr::Closure(closure) if closure.inputs.is_empty() => (*closure.body).clone(),
+                    Expr::Closure(closure) if closure.inputs.is_empty() && is_field(&closure.body) => {
+                        (*closure.body).clone()
+                    }
                     _ => argument.clone(),
                 });
             }
             all
         }
         _ => Vec::new(),
+    }
+}
+
+/// Whether an expression only reads a field. Any other fallback may panic or be slow, so no key runs it.
+fn is_field(expr: &Expr) -> bool {
+    match expr {
+        Expr::MethodCall(call) => call.method == "clone" && is_field(&call.receiver),
+        Expr::Reference(it) => is_field(&it.expr),
+        Expr::Field(it) => is_field(&it.base),
+        _ => matches!(expr, Expr::Path(_)),
     }
 }
 
