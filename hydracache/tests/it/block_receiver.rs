@@ -331,3 +331,27 @@ impl Host {
 fn a_cached_method_with_the_name_of_a_conversion_does_not_call_itself() {
     assert_eq!(isolated_sync(|| Host("ida").as_str()), "IDA");
 }
+
+struct Member(u8);
+
+#[cached_impl(name = "block_receiver.member", receiver = self.tenant())]
+impl Member {
+    fn tenant(&self) -> u8 {
+        self.profile() / 10
+    }
+
+    #[cached(receiver = skip, key = self.0)]
+    fn profile(&self) -> u8 {
+        self.0
+    }
+
+    #[cached]
+    fn quota(&self) -> u8 {
+        self.tenant() + 100
+    }
+}
+
+#[test]
+fn skip_ends_the_cycle_of_a_receiver_that_reaches_a_cached_method() {
+    assert_eq!(isolated_sync(|| [10, 20].map(|id| Member(id).quota())), [101, 102]);
+}

@@ -85,15 +85,23 @@ pub(super) fn name_of(expr: &Expr) -> Option<&Ident> {
     path.path.segments.last().map(|last| &last.ident)
 }
 
+/// The text and the other arguments of a `format!`.
+pub(super) fn format_call(call: &Macro) -> Option<(syn::LitStr, impl Iterator<Item = Expr>)> {
+    let mut arguments =
+        call.parse_body_with(Punctuated::<Expr, Token![,]>::parse_terminated).ok()?.into_iter();
+    match arguments.next() {
+        Some(Expr::Lit(ExprLit { lit: Lit::Str(text), .. })) if call.path.is_ident("format") => {
+            Some((text, arguments))
+        }
+        _ => None,
+    }
+}
+
 /// The values of a `format!` whose text shows where each of them ends. Nothing is escaped there, so
 /// `"{}-{}"` gives the same text for `("a-b", "c")` and `("a", "b-c")`. Only one value may be free text.
 fn formatted(call: &Macro, signature: &Signature) -> Option<Vec<Expr>> {
-    let mut arguments =
-        call.parse_body_with(Punctuated::<Expr, Token![,]>::parse_terminated).ok()?.into_iter();
-    let text = match arguments.next() {
-        Some(Expr::Lit(ExprLit { lit: Lit::Str(text), .. })) if call.path.is_ident("format") => text.value(),
-        _ => return None,
-    };
+    let (text, mut arguments) = format_call(call)?;
+    let text = text.value();
     let (mut values, mut separators) = (Vec::new(), Vec::new());
     for field in text.split('{').skip(1) {
         let (placeholder, separator) = field.split_once('}')?;

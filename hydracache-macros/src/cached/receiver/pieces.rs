@@ -1,10 +1,9 @@
 //! What a method can evaluate of the receiver of its block.
 
 use quote::ToTokens;
-use syn::punctuated::Punctuated;
-use syn::{Expr, ExprLit, FnArg, Ident, Lit, Macro, Signature, Token, parse_quote};
+use syn::{Expr, FnArg, Ident, Macro, Signature, parse_quote};
 
-use super::parts::{base_of, children, is_covered, name_of, parts};
+use super::parts::{base_of, children, format_call, is_covered, name_of, parts};
 use crate::cached::recursion::calls_method;
 use crate::diagnostics::{respanned, spelled};
 use crate::parsing::target::is_type;
@@ -88,7 +87,7 @@ impl<'a> Method<'a> {
                 value.fields.iter().map(|field| &field.expr).chain(base_of(expr)).cloned().collect()
             }
             Expr::Call(call) if is_named(&call.func, "IgnoreCase") => call.args.iter().cloned().collect(),
-            Expr::Macro(call) if call.mac.path.is_ident("format") => format_values(&call.mac),
+            Expr::Macro(call) => format_values(&call.mac),
             _ => children(expr, self.signature).unwrap_or_default(),
         }
     }
@@ -101,9 +100,9 @@ fn is_named(function: &Expr, name: &str) -> bool {
 /// Whether an expression is a `format!` whose placeholders have no options.
 fn is_plain_format(expr: &Expr) -> bool {
     let Expr::Macro(call) = expr else { return false };
-    let Some(text) = call.mac.tokens.clone().into_iter().next() else { return false };
+    let Some((text, _)) = format_call(&call.mac) else { return false };
     let has_options = |field: &str| field.split_once('}').is_some_and(|(inside, _)| inside.contains(':'));
-    call.mac.path.is_ident("format") && !text.to_string().split('{').skip(1).any(has_options)
+    !text.value().split('{').skip(1).any(has_options)
 }
 
 /// The `&self.tenant` in a chain such as `user.scoped(&self.tenant).id`.
@@ -140,9 +139,7 @@ fn is_field(expr: &Expr) -> bool {
 
 /// The arguments of a `format!`, and the variables that its text captures.
 fn format_values(call: &Macro) -> Vec<Expr> {
-    let parsed = call.parse_body_with(Punctuated::<Expr, Token![,]>::parse_terminated);
-    let mut arguments = parsed.unwrap_or_default().into_iter();
-    let Some(Expr::Lit(ExprLit { lit: Lit::Str(text), .. })) = arguments.next() else { return Vec::new() };
+    let Some((text, arguments)) = format_call(call) else { return Vec::new() };
     let (mut values, mut names) = (Vec::new(), captured(&text.value()));
     for argument in arguments {
         if let Expr::Assign(named) = argument {
