@@ -76,12 +76,9 @@ pub async fn with_source(cache: &HydraCache, source: char) -> Result<Vec<&'stati
     Ok(found.into_iter().filter(|(_, of_value)| *of_value == source).map(|(name, _)| name).collect())
 }
 
-/// Writes the samples into a folder, with the source `a`. A release without tags of entities leaves none.
+/// Writes the samples into a folder, with the source `a`.
 pub async fn write(folder: &Path, redis: &str) -> Result<()> {
     let records = redis_records(redis, async |cache| with_source(cache, 'a').await.map(drop)).await?;
-    if !records.iter().any(|(name, _)| name.ends_with(":t:plane:1")) {
-        return Ok(());
-    }
     write_records(&folder.join("redis_entities.txt"), records)?;
     let disk = folder.join("disk_entities");
     with_source(&with_disk(&disk), 'a').await?;

@@ -1,16 +1,13 @@
-//! A small service, and the data that it stores. `cargo xtask upgrade` compiles it with earlier releases too.
+//! A small service, and the data that it stores. `cargo xtask upgrade` compiles it with the previous release
+//! too.
 //!
 //! Its names are part of keys and of stored values, so they must not change.
 
-#[cfg(feature = "disk")]
 pub mod entity_samples;
-#[cfg(feature = "disk")]
 pub mod row_samples;
 pub mod samples;
 pub mod service;
-#[cfg(feature = "sharing")]
 pub mod shared_samples;
-#[cfg(feature = "disk")]
 pub mod tier_samples;
 
 /// A name that no other run has.

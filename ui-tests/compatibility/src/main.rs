@@ -4,9 +4,13 @@ use std::path::Path;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, bail};
+use hydracache::cluster::ClusterControlPlane as _;
+use hydracache::tier::Tier;
 use hydracache::{HydraCache, Runtime};
 use hydracache_compatibility::service::{Service, WAYS};
-use hydracache_compatibility::{samples, unique_name};
+use hydracache_compatibility::{
+    entity_samples, row_samples, samples, shared_samples, tier_samples, unique_name,
+};
 use hydracache_db::BeginTransaction;
 use hydracache_db::outbox::{self, OutboxDatabase, OutboxFollower};
 use hydracache_db::sqlx::sqlx::{self, AssertSqlSafe, MySqlPool, PgPool, Pool, SqlitePool};
@@ -30,14 +34,11 @@ async fn serve(name: &str, folder: &Path, url: &str) -> Result<()> {
         ("sqlite", _) => with_outbox(&SqlitePool::connect(url).await?, folder).await,
         ("postgres", _) => with_outbox(&PgPool::connect(url).await?, folder).await,
         ("mysql", _) => with_outbox(&MySqlPool::connect(url).await?, folder).await,
-        #[cfg(feature = "sharing")]
         ("redis", _) => {
             with_tier(hydracache_cluster::RedisTier::connect(url).prefix(folder.to_string_lossy()), folder)
                 .await
         }
-        #[cfg(feature = "disk")]
         ("disk", _) => with_tier(hydracache::DiskTier::open(folder), folder).await,
-        #[cfg(feature = "sharing")]
         ("cluster", seeds) => in_cluster(name, seeds, folder).await,
         _ => bail!("`{name}` cannot use `{url}`"),
     }
@@ -58,8 +59,7 @@ where
     .await
 }
 
-#[cfg(feature = "sharing")]
-async fn with_tier(tier: impl hydracache::Tier, folder: &Path) -> Result<()> {
+async fn with_tier(tier: impl Tier, folder: &Path) -> Result<()> {
     let service =
         install(HydraCache::local().tier(tier).tier_timeout(Duration::from_secs(10)).build(), folder)?;
     answer(
@@ -70,10 +70,7 @@ async fn with_tier(tier: impl hydracache::Tier, folder: &Path) -> Result<()> {
     .await
 }
 
-#[cfg(feature = "sharing")]
 async fn in_cluster(name: &str, seeds: &str, folder: &Path) -> Result<()> {
-    use hydracache::ClusterControlPlane as _;
-
     let node = hydracache_cluster::HydraCluster::builder("upgrade").node_id(name).listen("127.0.0.1:0");
     let cluster = node.seeds(seeds.split_terminator(',')).log_file(folder.join(name)).start().await?;
     let service = install(cluster.member_cache().start().await?, folder)?;
@@ -134,18 +131,13 @@ async fn keep_reading(service: Service) -> Result<()> {
     Ok(())
 }
 
-#[cfg_attr(not(feature = "sharing"), allow(unused_variables, reason = "there is no second tier"))]
 async fn write_samples(folder: &Path, redis: &str) -> Result<()> {
     std::fs::create_dir_all(folder)?;
     samples::write(folder, &install(HydraCache::local().build(), folder)?).await?;
-    #[cfg(feature = "sharing")]
-    hydracache_compatibility::shared_samples::write(folder, redis).await?;
-    #[cfg(feature = "disk")]
-    hydracache_compatibility::tier_samples::write(folder, redis).await?;
-    #[cfg(feature = "disk")]
-    hydracache_compatibility::entity_samples::write(folder, redis).await?;
-    #[cfg(feature = "disk")]
-    hydracache_compatibility::row_samples::write(folder, redis).await?;
+    shared_samples::write(folder, redis).await?;
+    tier_samples::write(folder, redis).await?;
+    entity_samples::write(folder, redis).await?;
+    row_samples::write(folder, redis).await?;
     Ok(())
 }
 

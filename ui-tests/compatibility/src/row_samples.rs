@@ -67,14 +67,8 @@ pub async fn with_source(cache: &HydraCache, source: char) -> Result<Vec<&'stati
     Ok(found.into_iter().filter(|(_, of_value)| *of_value == source).map(|(name, _)| name).collect())
 }
 
-/// Writes the samples into a folder, with the source `a`. A release without tags of entities leaves none.
+/// Writes the samples into a folder, with the source `a`.
 pub async fn write(folder: &Path, redis: &str) -> Result<()> {
     let records = redis_records(redis, async |cache| with_source(cache, 'a').await.map(drop)).await?;
-    if records.iter().any(|(name, _)| name.ends_with(":t:dish:1")) {
-        // Records with the markers of their rows must hit, and the others must not.
-        let has_markers = records.iter().any(|(name, _)| name.ends_with("%row:cook"));
-        let file = if has_markers { "redis_inner_rows.txt" } else { "redis_rows.txt" };
-        write_records(&folder.join(file), records)?;
-    }
-    Ok(())
+    write_records(&folder.join("redis_inner_rows.txt"), records)
 }

@@ -1,4 +1,4 @@
-//! Writes samples of the formats that every release has: encoded values, bus frames and outbox rows.
+//! Writes samples of encoded values, bus frames and outbox rows.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -6,7 +6,8 @@ use std::fs;
 use std::path::Path;
 
 use anyhow::{Context as _, Result};
-use hydracache::{CacheInvalidation, CacheInvalidationFrame, CacheInvalidationMessage, CacheOptions};
+use hydracache::CacheOptions;
+use hydracache::bus::{CacheInvalidation, CacheInvalidationFrame, CacheInvalidationMessage};
 use hydracache_db::outbox;
 use hydracache_db::sqlx::sqlx::{self, SqlitePool};
 use serde::{Deserialize, Serialize};
@@ -39,7 +40,6 @@ pub fn bus_messages() -> Vec<(&'static str, CacheInvalidationMessage)> {
         ("prefix", CacheInvalidation::Prefix(text())),
         ("flush", CacheInvalidation::Flush),
         ("position", CacheInvalidation::Position),
-        #[cfg(feature = "sharing")]
         (
             "batch",
             CacheInvalidation::Batch(vec![CacheInvalidation::Key(text()), CacheInvalidation::Tag(text())]),

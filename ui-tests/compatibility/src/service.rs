@@ -4,7 +4,8 @@ use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 use anyhow::{Result, bail};
-use hydracache::{AtCommit, HydraCache, HydraCacheEntity, cached, invalidates};
+use hydracache::writes::AtCommit;
+use hydracache::{HydraCache, HydraCacheEntity, cached, invalidates};
 use hydracache_db::{BeginTransaction, DbCache};
 use serde::{Deserialize, Serialize};
 

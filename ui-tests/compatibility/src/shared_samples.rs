@@ -6,7 +6,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result};
-use hydracache::{CacheOptions, ClusterCandidate, ClusterGeneration, HydraCache};
+use hydracache::cluster::{ClusterCandidate, ClusterGeneration};
+use hydracache::{CacheOptions, HydraCache};
 use hydracache_cluster::core::{Command, Invalidations, Member, MemberConfig, Message, ProcessId, TICK};
 use hydracache_cluster::raft::{Members, SavedLog};
 use hydracache_cluster::registry::{JoinId, NodeChange, NodeStart};
@@ -73,8 +74,7 @@ pub(crate) async fn redis_records(
     // The second cache waits until the first one has stored the values.
     for cache in &caches {
         read(cache).await?;
-        // It does not wait for the inner values of a hit. The first releases cannot drain.
-        #[cfg(feature = "disk")]
+        // It does not wait for the inner values of a hit.
         cache.drain(Duration::from_secs(30)).await?;
     }
     let mut server = redis::Client::open(url)?.get_connection()?;

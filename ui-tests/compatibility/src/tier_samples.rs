@@ -186,14 +186,14 @@ async fn write_disk(folder: &Path) -> Result<()> {
     remove_gitignore(folder)
 }
 
-/// A value that only its pins keep valid. A release without pins leaves no sample.
+/// A value that only its pins keep valid.
 async fn write_pins(folder: &Path) -> Result<()> {
     let cache = with_disk(folder);
     read_numbers(&cache, 'a').await?;
     for id in 0..200 {
         cache.invalidate_tag(format!("other:{id}")).await?;
     }
-    if folder.join(PINS).exists() { remove_gitignore(folder) } else { Ok(fs::remove_dir_all(folder)?) }
+    remove_gitignore(folder)
 }
 
 /// That file would keep the sample out of the repository.

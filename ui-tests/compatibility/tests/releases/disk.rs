@@ -44,7 +44,7 @@ fn folders_of_the_disk_tier() {
         cache.invalidate_tag("profile:2").wait_blocking().unwrap();
         assert_eq!([1, 2, 3, 4, 5].map(|id| loads(folder.path(), id)), [0, 2, 0, 0, 2]);
 
-        // A process of the earlier release must understand our reports: a length, 16 random bytes, a name, a checksum.
+        // A process of the previous release must understand our reports: a length, 16 random bytes, a name, a checksum.
         let changes = fs::read(folder.path().join("hydracache-disk-1/changes")).unwrap();
         let (record, checksum) = changes[changes.len() - 47..].split_at(39);
         assert_eq!((&record[..4], &record[20..]), (&[19, 0, 0, 0][..], &b"default:t:profile:2"[..]));

@@ -1,21 +1,26 @@
-//! Today's code reads the samples that earlier releases wrote, and writes what they can read.
+//! Today's code reads the samples that earlier releases wrote, and writes what the previous release can read.
 
 use std::collections::HashMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use hydracache::{CacheInvalidationFrame, CacheOptions, HydraCache, Runtime};
+use hydracache::bus::CacheInvalidationFrame;
+use hydracache::cluster::{ClusterCandidate, ClusterMembership};
+use hydracache::{CacheOptions, HydraCache, Runtime};
 use hydracache_cluster::core::Message;
 use hydracache_cluster::storage::{LogStore as _, RedbLogStore};
 use hydracache_compatibility::samples::{bus_messages, outbox_rows, profile, read_records};
 use hydracache_compatibility::service::{Service, WAYS};
 use hydracache_compatibility::shared_samples::{
-    CLUSTER, SHARED, cluster_messages, only_node, read_shared, toggle_server_id, with_tier,
+    CLUSTER, SHARED, cluster_messages, only_node, read_page, read_shared, toggle_server_id, with_tier,
 };
 use hydracache_compatibility::unique_name;
 use hydracache_db::outbox::{self, OutboxFollower};
 use hydracache_db::sqlx::sqlx::{self, SqlitePool};
 use redis::Commands as _;
+
+/// An outbox row that is only read. Writers send `db:%*:number:tag`, which covers all database namespaces.
+const TAG_OF_ONE_NAMESPACE: &str = "tag tag default db:db:number:tag";
 
 /// The files with this name, one for each release that has changed their contents.
 pub(crate) fn samples(name: &str) -> Vec<PathBuf> {
@@ -36,7 +41,7 @@ async fn encoded_values() {
         let cache = HydraCache::local().build();
         cache.put_encoded(&key, bytes.clone(), CacheOptions::new()).await.unwrap();
         assert_eq!(cache.get(&key).await.unwrap(), Some(profile(1)));
-        // Earlier releases check these parts of the header when they take bytes: magic, format and type.
+        // The previous release checks these parts of the header when it takes bytes: magic, format and type.
         cache.put("new", profile(1), CacheOptions::new()).await.unwrap();
         let new = cache.get_encoded("new").await.unwrap().unwrap();
         assert_eq!((&new[..3], &new[4..12]), (&bytes[..3], &bytes[4..12]));
@@ -64,7 +69,8 @@ async fn rows_of_the_outbox() {
     let today = runtime.scope(outbox_rows(&service)).await.unwrap();
     for sample in samples("outbox_rows.txt") {
         let rows = fs::read_to_string(sample).unwrap();
-        assert!(rows.lines().all(|row| today.lines().any(|written| written == row)), "{rows}\n{today}");
+        let mut still_written = rows.lines().filter(|row| *row != TAG_OF_ONE_NAMESPACE);
+        assert!(still_written.all(|row| today.lines().any(|written| written == row)), "{rows}\n{today}");
         for way in WAYS {
             service.db.cache().flush().await.unwrap();
             for version in ["1", "2"] {
@@ -103,6 +109,37 @@ async fn redis_records() {
         cache.invalidate_tag("profiles").await.unwrap();
         assert_eq!(read_shared(&with_tier(&url, &prefix), SHARED[0].0, 0).await.unwrap(), profile(0));
     }
+}
+
+#[tokio::test]
+async fn a_nested_value_in_redis_depends_on_what_it_was_made_of() {
+    let url = std::env::var("HYDRACACHE_TEST_REDIS").expect("`cargo xtask servers` starts Redis");
+    let mut server = redis::Client::open(&*url).unwrap().get_connection().unwrap();
+    for sample in samples("redis_nested.txt") {
+        let prefix = unique_name();
+        // Without the inner value, only the record of the outer one can give the answer.
+        let records = read_records(&sample).unwrap().into_iter();
+        for (name, bytes) in records.filter(|(name, _)| !(name.contains(":v:") && name.ends_with(":small"))) {
+            let stored = toggle_server_id(&mut server, bytes).unwrap();
+            () = server.set_ex(format!("{{{prefix}}}:{name}"), stored, 600).unwrap();
+        }
+        let cache = with_tier(&url, &prefix);
+        assert_eq!(read_page(&cache, 0).await.unwrap(), profile(1));
+        cache.invalidate_tag("profiles").await.unwrap();
+        assert_eq!(read_page(&with_tier(&url, &prefix), 0).await.unwrap(), profile(0));
+    }
+}
+
+/// During a rolling deploy, the nodes of both releases must choose the same owner.
+#[test]
+fn owners_of_keys() {
+    let membership = ClusterMembership::new("orders");
+    for (name, weight) in [("a", 1), ("b", 2), ("c", 0)] {
+        membership.join(ClusterCandidate::member(name).weight(weight)).unwrap();
+    }
+    let nodes = membership.nodes();
+    let owners: String = (0..16).map(|id| nodes.owner(&format!("user:{id}")).unwrap().node_id()).collect();
+    assert_eq!(owners, "bbaabbbbabbaaabb");
 }
 
 #[test]

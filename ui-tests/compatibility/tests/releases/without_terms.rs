@@ -4,8 +4,8 @@
 
 use std::path::Path;
 
-use hydracache::HydraCacheConfig;
 use hydracache::prelude::*;
+use hydracache::settings::HydraCacheConfig;
 use hydracache_compatibility::tier_samples::with_disk;
 
 #[derive(Clone, serde::Serialize, serde::Deserialize, HydraCacheEntity)]

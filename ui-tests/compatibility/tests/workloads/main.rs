@@ -1,7 +1,7 @@
 //! What ordinary programs pay: each workload yields counts, which are compared with those in `figures.md`.
 //!
-//! `cargo xtask workloads` also compiles this program with earlier releases, so it uses only the API of
-//! `a0119037`. `HYDRACACHE_WORKLOAD=hosts` runs only the workloads whose name contains this text.
+//! `cargo xtask workloads` also compiles this program with the previous release, so it uses only the API that
+//! both have. `HYDRACACHE_WORKLOAD=hosts` runs only the workloads whose name contains this text.
 #![allow(clippy::unwrap_used, reason = "a test that panics fails")]
 
 mod busy_redis;
@@ -91,7 +91,7 @@ const WORKLOADS: &[Workload] = &[
 fn no_workload_is_worse_than_recorded() {
     let variable = |name| std::env::var(name).ok();
     let only = variable("HYDRACACHE_WORKLOAD").unwrap_or_default();
-    let is_earlier_release = variable("HYDRACACHE_WORKLOADS_RELEASE").is_some();
+    let is_other_release = variable("HYDRACACHE_WORKLOADS_RELEASE").is_some();
     let records = variable("HYDRACACHE_WORKLOADS_RECORD").is_some();
     let chosen: Vec<_> = WORKLOADS.iter().filter(|(name, _)| name.contains(&only)).collect();
     assert!(!chosen.is_empty(), "no workload has `{only}` in its name");
@@ -112,9 +112,9 @@ fn no_workload_is_worse_than_recorded() {
     if records {
         table.write(&WORKLOADS.iter().map(|(name, _)| *name).collect::<Vec<_>>());
     }
-    // An earlier release is only measured.
+    // The previous release is only measured.
     assert!(
-        faults.is_empty() || is_earlier_release,
+        faults.is_empty() || is_other_release,
         "see `Workloads` in tests/README.md:\n{}",
         faults.join("\n")
     );

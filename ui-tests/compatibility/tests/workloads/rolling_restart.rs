@@ -52,7 +52,7 @@ impl Service {
         self.replicas.push(Runtime::builder().cache(cache).build().unwrap());
     }
 
-    /// Also waits until all replicas know of the order. Earlier releases cannot `catch_up` on a bus.
+    /// Also waits until all replicas know of the order.
     async fn order_at(&self, writer: &Runtime) {
         for replica in &self.replicas {
             replica.scope(orders(&self.database)).await;

@@ -8,12 +8,10 @@ use tempfile::TempDir;
 /// Whether the workloads with Redis are skipped.
 pub(crate) fn is_missing() -> bool {
     let is_missing = Command::new("redis-server").arg("--version").output().is_err();
-    // The copy in an earlier release has neither this feature nor the tools.
-    #[cfg(feature = "disk")]
     if is_missing {
         test_tools::servers::missing("redis-server in `PATH`", test_tools::servers::Required::ByXtask);
     }
-    cfg!(feature = "disk") && is_missing
+    is_missing
 }
 
 pub(crate) struct Server {
