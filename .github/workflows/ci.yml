@@ -33,7 +33,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
         with:
-          # The examples of earlier releases come from git.
+          # The figures of the previous release come from git.
           fetch-depth: 0
       - uses: mamba-org/setup-micromamba@v2
         with:

@@ -47,7 +47,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
         with:
-          # The rolling upgrade and the earlier examples come from git.
+          # The previous release comes from git.
           fetch-depth: 0
       - uses: mamba-org/setup-micromamba@v2
         with:

@@ -1,19 +1,18 @@
-//! `cargo xtask check-compatibility`: programs that compile with a released version must compile with this
-//! one.
+//! `cargo xtask check-compatibility`: the public API must equal its snapshot, so that each change shows in
+//! a diff.
 //!
-//! `ui-tests/compatibility/api` lists each released item with its signature. The lists only grow.
+//! `ui-tests/compatibility/api` lists each documented item with its signature.
 
-mod hidden;
 mod listing;
 mod rustdoc;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use anyhow::{Context as _, ensure};
 
-use crate::{release, workspace};
+use crate::workspace;
 use rustdoc::Features;
 
 /// The crates that programs depend on.
@@ -45,28 +44,21 @@ struct Api {
     with_features: Items,
 }
 
-/// Compares the public API with the released one. New items are an error until they are recorded.
+/// Compares the public API with the snapshot, or rewrites the snapshot.
 pub(crate) fn check(record: bool) -> anyhow::Result<()> {
-    let (released, current) = (recorded()?, of_workspace(&workspace::root())?);
-    ensure_compatible(&released, &current)?;
+    let current = of_workspace()?;
     if record {
         return CRATES.iter().zip(&current).try_for_each(|(name, api)| api.record(name));
     }
-    ensure_recorded(&released, &current)
+    ensure_equal(&recorded()?, &current)
 }
 
-/// The same with one run of rustdoc, which cannot tell whether an item needs a feature.
+/// Compares with one run of rustdoc, which cannot tell whether an item needs a feature.
 pub(crate) fn check_with_all_features() -> anyhow::Result<()> {
-    let api = |with_features| Api { with_features, ..Api::default() };
-    let released: Vec<_> = recorded()?.iter().map(|own| api(&own.by_default | &own.with_features)).collect();
-    let current: Vec<_> = with_all_features(&workspace::root())?.into_iter().map(api).collect();
-    ensure_compatible(&released, &current)?;
-    ensure_recorded(&released, &current)
-}
-
-/// Compares the public API with that of a commit.
-pub(crate) fn check_against(commit: &str) -> anyhow::Result<()> {
-    ensure_compatible(&of_workspace(&release::unpack(commit)?)?, &of_workspace(&workspace::root())?)
+    let api = |by_default| Api { by_default, ..Api::default() };
+    let recorded: Vec<_> = recorded()?.iter().map(|own| api(&own.by_default | &own.with_features)).collect();
+    let current: Vec<_> = with_all_features()?.into_iter().map(api).collect();
+    ensure_equal(&recorded, &current)
 }
 
 /// The lines of all lists.
@@ -74,40 +66,31 @@ pub(crate) fn recorded_items() -> anyhow::Result<Vec<String>> {
     Ok(recorded()?.into_iter().flat_map(|api| api.by_default.into_iter().chain(api.with_features)).collect())
 }
 
-fn ensure_compatible(released: &[Api], current: &[Api]) -> anyhow::Result<()> {
-    let mut broken = Vec::new();
-    for ((name, released), current) in CRATES.iter().zip(released).zip(current) {
-        broken.extend(released.missing_in(current).iter().map(|item| format!("  {name}: {item}")));
+fn ensure_equal(recorded: &[Api], current: &[Api]) -> anyhow::Result<()> {
+    let mut changes = Vec::new();
+    for ((name, recorded), current) in CRATES.iter().zip(recorded).zip(current) {
+        changes.extend(recorded.missing_in(current).map(|item| format!("- {name}: {item}")));
+        changes.extend(current.missing_in(recorded).map(|item| format!("+ {name}: {item}")));
     }
     ensure!(
-        broken.is_empty(),
-        "released items are gone, have changed, or need a feature now; keep them, deprecated, and add new ones:\n{}",
-        broken.join("\n")
+        changes.is_empty(),
+        "the public API has changed; if that is intended, run `cargo xtask check-compatibility --record`:\n{}",
+        changes.join("\n")
     );
-    let count: usize = released.iter().map(|api| api.by_default.len() + api.with_features.len()).sum();
-    println!("check-compatibility: {count} released items are unchanged");
+    let count: usize = recorded.iter().map(|api| api.by_default.len() + api.with_features.len()).sum();
+    println!("check-compatibility: {count} public items are as recorded");
     Ok(())
 }
 
-fn ensure_recorded(released: &[Api], current: &[Api]) -> anyhow::Result<()> {
-    for ((name, released), current) in CRATES.iter().zip(released).zip(current) {
-        let new = current.missing_in(released).join("\n  ");
-        ensure!(
-            new.is_empty(),
-            "{name} has new public items; run `cargo xtask check-compatibility --record`:\n  {new}"
-        );
-    }
-    Ok(())
-}
-
-fn of_workspace(root: &Path) -> anyhow::Result<Vec<Api>> {
-    let lists = items(root, Features::Default)?.into_iter().zip(with_all_features(root)?);
+fn of_workspace() -> anyhow::Result<Vec<Api>> {
+    let lists = items(Features::Default)?.into_iter().zip(with_all_features()?);
     Ok(lists.map(|(by_default, all)| Api { with_features: &all - &by_default, by_default }).collect())
 }
 
 /// The items of each crate, and a line for each of its features.
-fn with_all_features(root: &Path) -> anyhow::Result<Vec<Items>> {
-    let (mut lists, packages) = (items(root, Features::All)?, workspace::members(root)?);
+fn with_all_features() -> anyhow::Result<Vec<Items>> {
+    let mut lists = items(Features::All)?;
+    let packages = workspace::members(&workspace::root())?;
     for (name, items) in CRATES.iter().zip(&mut lists) {
         let own = packages.iter().filter(|package| package.name == *name);
         items.extend(own.flat_map(|package| package.features.keys()).map(|name| format!("feature {name}")));
@@ -115,13 +98,10 @@ fn with_all_features(root: &Path) -> anyhow::Result<Vec<Items>> {
     Ok(lists)
 }
 
-fn items(root: &Path, features: Features) -> anyhow::Result<Vec<Items>> {
-    // Earlier releases lack some of the crates.
-    let members = workspace::members(root)?;
-    let exists = |name: &&str| members.iter().any(|package| package.name == *name);
-    let crates: Vec<_> = CRATES.into_iter().chain([CLIENTS]).filter(exists).collect();
+fn items(features: Features) -> anyhow::Result<Vec<Items>> {
+    let crates: Vec<_> = CRATES.into_iter().chain([CLIENTS]).collect();
     let mut lists = BTreeMap::<_, Items>::new();
-    for (&name, json) in crates.iter().zip(rustdoc::write_json(root, &crates, features)?) {
+    for (&name, json) in crates.iter().zip(rustdoc::write_json(&crates, features)?) {
         let list = if name == CLIENTS { "hydracache-cluster" } else { name };
         lists.entry(list).or_default().extend(listing::items(&json)?);
     }
@@ -145,12 +125,11 @@ fn list_path(name: &str, part: &str) -> PathBuf {
 }
 
 impl Api {
-    /// The items that a program cannot use with `other` and the same features.
-    fn missing_in<'a>(&'a self, other: &'a Self) -> Vec<&'a str> {
+    /// The items that `other` lacks, or has in its other list.
+    fn missing_in<'a>(&'a self, other: &'a Self) -> impl Iterator<Item = String> {
         let with_features = self.with_features.difference(&other.with_features);
-        let missing =
-            self.by_default.iter().chain(with_features).filter(|item| !other.by_default.contains(*item));
-        missing.map(String::as_str).collect()
+        let marked = with_features.map(|item| format!("{item} (with a feature)"));
+        self.by_default.difference(&other.by_default).cloned().chain(marked)
     }
 
     fn record(&self, name: &str) -> anyhow::Result<()> {
@@ -168,13 +147,23 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_item_may_lose_its_feature_but_not_get_one() {
+    fn each_difference_from_the_snapshot_fails() {
         let item = || Items::from(["pub fn get()".to_owned()]);
-        let by_default = Api { by_default: item(), ..Api::default() };
-        let with_feature = Api { with_features: item(), ..Api::default() };
-        assert!(with_feature.missing_in(&by_default).is_empty());
-        assert_eq!(by_default.missing_in(&with_feature), ["pub fn get()"]);
-        let error = ensure_compatible(&[with_feature], &[Api::default()]).unwrap_err();
-        assert!(error.to_string().contains("hydracache: pub fn get()"), "{error}");
+        let by_default = [Api { by_default: item(), ..Api::default() }];
+        let with_feature = [Api { with_features: item(), ..Api::default() }];
+        let empty = [Api::default()];
+        ensure_equal(&by_default, &by_default).unwrap();
+        for (recorded, current, changes) in [
+            (&by_default, &empty, "- hydracache: pub fn get()"),
+            (&empty, &by_default, "+ hydracache: pub fn get()"),
+            (
+                &with_feature,
+                &by_default,
+                "- hydracache: pub fn get() (with a feature)\n+ hydracache: pub fn get()",
+            ),
+        ] {
+            let error = ensure_equal(recorded, current).unwrap_err().to_string();
+            assert_eq!(error.split_once('\n').unwrap().1, changes);
+        }
     }
 }

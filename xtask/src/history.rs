@@ -1,8 +1,8 @@
-//! Whether the checks that compare with earlier releases can run. A shallow clone lacks those commits.
+//! Whether the checks that compare with the previous release can run. A shallow clone lacks that commit.
 
 use crate::release;
 
-/// If this variable is set, a clone without the releases fails the test command.
+/// If this variable is set, a clone without that commit fails the test command.
 const REQUIRED: &str = "HYDRACACHE_TEST_HISTORY";
 
 /// Without the history, this fails in CI. Elsewhere it warns that `checks` are left out.

@@ -7,7 +7,6 @@ mod compatibility;
 mod costs;
 mod dependencies;
 mod editor;
-mod examples;
 mod features;
 mod history;
 mod layers;
@@ -56,11 +55,7 @@ fn run(task: Task) -> anyhow::Result<()> {
         Task::Test { quick: false } => suite::run(),
         Task::Soak { parts, times } => soak::run(&parts, times),
         Task::Prove { minutes, debug } => prove::run(minutes.as_deref(), debug),
-        Task::Upgrade { commit, bus: true, .. } => upgrade::bus::run(commit.as_deref()),
-        Task::Upgrade { commit, samples, .. } => upgrade::run(commit.as_deref(), samples),
-        Task::EarlierExamples { only, with_servers } => {
-            examples::run(with_servers, &only.unwrap_or_default())
-        }
+        Task::Upgrade { commit, samples } => upgrade::run(commit.as_deref(), samples),
         Task::Workloads { commit, record } => workloads::run(commit.as_deref(), record),
         Task::Mistakes { only, record } => mistakes::run(&only.unwrap_or_default(), record),
         Task::FixMode { only } => mistakes::fix_mode::run(&only.unwrap_or_default()),
@@ -79,7 +74,6 @@ fn run(task: Task) -> anyhow::Result<()> {
         Task::CheckCosts => costs::check(),
         Task::CheckReadme => readme::check(),
         Task::CheckPublicApi => public_api::check(),
-        Task::CheckCompatibility { commit: Some(commit), .. } => compatibility::check_against(&commit),
         Task::CheckCompatibility { quick: true, .. } => compatibility::check_with_all_features(),
         Task::CheckCompatibility { record, .. } => compatibility::check(record),
         Task::CheckFeatures { quick: true } => features::check_main(),

@@ -11,6 +11,7 @@ use std::path::Path;
 use std::process::Command;
 
 use anyhow::{Context as _, ensure};
+use toml_edit::{DocumentMut, Item, value};
 
 use self::name::Name;
 use crate::workspace;
@@ -39,8 +40,7 @@ pub(crate) fn write(name: &str, repository: Option<&str>) -> anyhow::Result<()> 
     for own in &crates {
         let copy = folder.join(name.of(own));
         unpack(&target.join(format!("package/{own}-{VERSION}.crate")), &copy)?;
-        edit(&copy.join("Cargo.toml"), |text| renamed_manifest(text, own, &crates, &name))?;
-        edit(&copy.join("Cargo.toml"), |text| with_repository(text, repository))?;
+        edit(&copy.join("Cargo.toml"), |text| renamed_manifest(text, &crates, &name, repository))?;
         edit(&copy.join("README.md"), without_advice_to_clone)?;
         for page in workspace::files(&copy, "md")?.into_iter().chain([copy.join("src/lib.rs")]) {
             edit(&page, |text| Ok(with_published_dependencies(text, &crates, &name)))?;
@@ -82,24 +82,32 @@ fn edit(file: &Path, change: impl FnOnce(&str) -> anyhow::Result<String>) -> any
     Ok(fs::write(file, changed)?)
 }
 
-/// Cargo writes each dependency as a table of its own. Their keys stay, because features name them.
-fn renamed_manifest(text: &str, own: &str, crates: &[String], name: &Name) -> anyhow::Result<String> {
-    let library = format!("[lib]\nname = \"{}\"\n", own.replace('-', "_"));
-    let mut text =
-        text.replacen(&format!("\nname = \"{own}\"\n"), &format!("\nname = \"{}\"\n", name.of(own)), 1);
-    ensure!(text.contains(&library), "the manifest does not name its library");
-    for dependency in crates {
-        let (header, package) = (format!("dependencies.{dependency}]\n"), name.of(dependency));
-        text = text.replace(&header, &format!("{header}package = \"{package}\"\npath = \"../{package}\"\n"));
-    }
-    Ok(text)
+fn renamed_manifest(text: &str, crates: &[String], name: &Name, repository: &str) -> anyhow::Result<String> {
+    let mut manifest: DocumentMut = text.parse()?;
+    let own = manifest["package"]["name"].as_str().context("the package has no name")?.to_owned();
+    let library = manifest.get("lib").and_then(|library| library.get("name")?.as_str());
+    ensure!(library == Some(&own.replace('-', "_")), "the manifest does not name its library");
+    manifest["package"]["name"] = value(name.of(&own));
+    manifest["package"]["repository"] = value(repository);
+    rename_dependencies(manifest.as_item_mut(), crates, name);
+    Ok(manifest.to_string())
 }
 
-fn with_repository(manifest: &str, repository: &str) -> anyhow::Result<String> {
-    let manifest: String =
-        manifest.split_inclusive('\n').filter(|line| !line.starts_with("repository = ")).collect();
-    let (before, after) = manifest.split_once("\n[package]\n").context("it has no table `package`")?;
-    Ok(format!("{before}\n[package]\nrepository = {repository:?}\n{after}"))
+/// Also looks into nested tables, such as `target.'cfg(unix)'`. The keys stay, because features name them.
+fn rename_dependencies(item: &mut Item, crates: &[String], name: &Name) {
+    let Some(table) = item.as_table_mut() else { return };
+    for (key, inner) in table.iter_mut() {
+        if !key.ends_with("dependencies") {
+            rename_dependencies(inner, crates, name);
+            continue;
+        }
+        for own in crates {
+            if inner.get(own).is_some() {
+                inner[own]["package"] = value(name.of(own));
+                inner[own]["path"] = value(format!("../{}", name.of(own)));
+            }
+        }
+    }
 }
 
 /// Removes the text between the heading and the manifest, which says that the crate is not on crates.io.
@@ -131,6 +139,20 @@ mod tests {
         }
         let error = write("memo", None).unwrap_err().to_string();
         assert!(error.contains("links and pictures") && error.contains("--repository"), "{error}");
+    }
+
+    #[test]
+    fn a_manifest_gets_the_new_names_and_the_repository() {
+        let crates = ["hydracache", "hydracache-db", "hydracache-macros"].map(str::to_owned);
+        let name = Name::new("memo", &crates, "").unwrap();
+        let original = "[package]\nname = 'hydracache-db'\nrepository = 'old'\n[lib]\nname = 'hydracache_db'\n\
+                        [dependencies.serde]\nversion = '1'\n\
+                        [target.'cfg(unix)'.dev-dependencies.hydracache]\nversion = '1'\n";
+        let renamed = "[package]\nname = \"memo-db\"\nrepository = \"new\"\n[lib]\nname = 'hydracache_db'\n\
+                       [dependencies.serde]\nversion = '1'\n\
+                       [target.'cfg(unix)'.dev-dependencies.hydracache]\nversion = '1'\n\
+                       package = \"memo\"\npath = \"../memo\"\n";
+        assert_eq!(renamed_manifest(original, &crates, &name, "new").unwrap(), renamed);
     }
 
     #[test]

@@ -1,6 +1,6 @@
 //! `cargo xtask check-public-api`: public signatures must not name crates that are implementation details.
 //!
-//! The check searches the lists of public items, which `check-compatibility` keeps complete.
+//! The check searches the snapshot of the public items, which `check-compatibility` keeps complete.
 
 use anyhow::ensure;
 

@@ -181,12 +181,6 @@ impl Servers {
         Ok(Self { variables, _keepers: keepers })
     }
 
-    /// Starts nothing, but installs Redis and Valkey for tests that start their own.
-    pub(crate) fn for_own_redis() -> anyhow::Result<Self> {
-        install(&[&REDIS])?;
-        Ok(Self { variables: redis_variants()?, _keepers: Vec::new() })
-    }
-
     /// As [`start`](Self::start), for ChromeDriver alone.
     pub(crate) fn start_chromedriver() -> anyhow::Result<Self> {
         Self::start_only(CHROMEDRIVER.variable)

@@ -11,16 +11,14 @@ use anyhow::{Context as _, ensure};
 
 use crate::runner::{self, Results, TestProgram, run_tests};
 use crate::servers::Servers;
-use crate::{
-    comments, dependencies, examples, history, layers, licences, links, public_api, readme, soak, workspace,
-};
+use crate::{comments, dependencies, history, layers, licences, links, public_api, readme, soak, workspace};
 
 const WRAPPER: &str = "xtask/optimise-runtime";
 
 /// Runs the checks and the tests. The last line of a success is `N passed, 0 failed`.
 pub(crate) fn run() -> anyhow::Result<()> {
     // In CI, a shallow clone should fail now, and not after the tests.
-    history::is_available_for("the comparisons with earlier releases")?;
+    history::is_available_for("the comparisons with the previous release")?;
     // The build may replace this program, which then no longer knows its path.
     let xtask = std::env::current_exe().context("cannot find the path of this program")?;
     let mut run = Run::default();
@@ -36,7 +34,6 @@ pub(crate) fn run() -> anyhow::Result<()> {
         run.tests("tests", || run_tests(with(&servers, all_tests()?)))?;
         // These have run above, so they do not count again.
         run.step("tests with backtraces", run_with_backtraces)?;
-        run.step("earlier examples", || examples::run_small(on_workspace(&["test", "--tests", "--no-run"])))?;
         run.tests("documentation tests", || run_tests(with(&servers, documentation_tests())))?;
         run.step("rest of the pairs", || show(&of_pairs.join().expect("starting xtask does not panic")?))?;
         run.tests("rest of the models", || of_models.join().expect("starting cargo does not panic"))

@@ -8,14 +8,8 @@ fn parsed(line: &str) -> Result<Task, clap::Error> {
 fn a_task_receives_its_flags_and_its_operand() {
     assert_eq!(parsed("test").unwrap(), Task::Test { quick: false });
     assert_eq!(parsed("test --quick").unwrap(), Task::Test { quick: true });
-    let upgrade = Task::Upgrade { commit: Some("abc".to_owned()), samples: true, bus: false };
+    let upgrade = Task::Upgrade { commit: Some("abc".to_owned()), samples: true };
     assert_eq!(parsed("upgrade --samples abc").unwrap(), upgrade);
-}
-
-#[test]
-fn the_former_name_of_a_flag_still_works() {
-    let with_servers = Task::EarlierExamples { only: None, with_servers: true };
-    assert_eq!(parsed("earlier-examples --from-git").unwrap(), with_servers);
 }
 
 /// Scripts start keepers by these names.
@@ -43,7 +37,7 @@ fn a_usage_error_has_another_exit_code_than_a_failed_task() {
         "soak all",
         "soak --times 0",
         "upgrade abc def",
-        "upgrade --bus --samples",
+        "check-compatibility --quick --record",
         "workloads abc --record",
     ] {
         assert_eq!(parsed(line).unwrap_err().exit_code(), 2, "{line}");

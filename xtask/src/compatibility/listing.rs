@@ -8,21 +8,21 @@ use anyhow::Context as _;
 use public_api::PublicItem;
 use serde_json::Value;
 
-use super::{Items, hidden};
+use super::Items;
 
 /// Traits that programs cannot name, and the switches for this project's own tests.
-const NOT_PROMISED: [&str; 4] = ["Freeze for", "UnsafeUnpin for", "StructuralPartialEq for", "Planted"];
+const LEFT_OUT: [&str; 4] = ["Freeze for", "UnsafeUnpin for", "StructuralPartialEq for", "Planted"];
 
 /// The public items of the crate that a file describes.
 pub(super) fn items(file: &Path) -> anyhow::Result<Items> {
-    let mut json: Value = serde_json::from_slice(&fs::read(file)?)?;
-    hidden::remove_internals(&mut json);
-    let api = public_items(&json).with_context(|| {
+    let json: Value = serde_json::from_slice(&fs::read(file)?)?;
+    let builder = public_api::Builder::from_rustdoc_json(file).omit_blanket_impls(true);
+    let api = builder.build().with_context(|| {
         format!("cannot read {}; a new toolchain may need a new version of `public-api`", file.display())
     })?;
     let index = Index(&json["index"]);
     let own = index.item(&json["root"])["name"].as_str().context("the crate has no name")?;
-    let lines = api.items().filter(|item| index.is_promised(item)).map(|item| {
+    let lines = api.items().filter(|item| index.is_listed(item)).map(|item| {
         // The form of private fields concerns no program.
         let line = with_short_paths(&item.to_string(), own);
         let line = match line.split_once("(_") {
@@ -37,14 +37,7 @@ pub(super) fn items(file: &Path) -> anyhow::Result<Items> {
         }
     });
     let lines = lines.chain(api.items().filter_map(|item| foreign_export(&json, item, own)));
-    Ok(lines.filter(|line| !NOT_PROMISED.iter().any(|name| line.contains(name))).collect())
-}
-
-fn public_items(json: &Value) -> anyhow::Result<public_api::PublicApi> {
-    // The library reads only files.
-    let file = tempfile::NamedTempFile::new()?;
-    fs::write(&file, json.to_string())?;
-    Ok(public_api::Builder::from_rustdoc_json(file.path()).omit_blanket_impls(true).build()?)
+    Ok(lines.filter(|line| !LEFT_OUT.iter().any(|name| line.contains(name))).collect())
 }
 
 /// A second line for a re-export from a crate of others, because the first one does not name that crate.
@@ -65,7 +58,7 @@ impl Index<'_> {
 
     /// Leaves out that a trait is *not* implemented, and the methods of an implementation, which its trait
     /// decides.
-    fn is_promised(&self, item: &PublicItem) -> bool {
+    fn is_listed(&self, item: &PublicItem) -> bool {
         let inner = &self.item(&item.id().0)["inner"];
         let is_in_trait_impl =
             item.parent_id().is_some_and(|parent| self.item(&parent.0)["inner"]["impl"]["trait"].is_object());

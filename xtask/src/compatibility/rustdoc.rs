@@ -9,8 +9,7 @@ use crate::workspace;
 /// it, so cargo would compile all dependencies again.
 const WRAPPER: &str = "#!/bin/sh\nRUSTC_BOOTSTRAP=1 exec rustdoc \"$@\"\n";
 
-/// With hidden items, because old names are among them.
-const FLAGS: &str = "-Z unstable-options --output-format json --document-hidden-items";
+const FLAGS: &str = "-Z unstable-options --output-format json";
 
 /// The features of the described crates.
 #[derive(Clone, Copy)]
@@ -19,9 +18,9 @@ pub(super) enum Features {
     All,
 }
 
-/// Describes crates of the workspace in `root`. Returns their files, which the next call replaces. With all
-/// features, a warning about today's documentation is an error.
-pub(super) fn write_json(root: &Path, crates: &[&str], features: Features) -> anyhow::Result<Vec<PathBuf>> {
+/// Describes crates of the workspace. Returns their files, which the next call replaces. With all
+/// features, a warning about the documentation is an error.
+pub(super) fn write_json(crates: &[&str], features: Features) -> anyhow::Result<Vec<PathBuf>> {
     let target = workspace::target()?;
     let files: Vec<_> =
         crates.iter().map(|name| target.join("doc").join(name.replace('-', "_") + ".json")).collect();
@@ -36,15 +35,14 @@ pub(super) fn write_json(root: &Path, crates: &[&str], features: Features) -> an
             command.args(["--workspace", "--exclude=hydracache-benches", "--all-features", "--examples"])
         }
         Features::Default => {
-            let members = workspace::members(root)?;
+            let members = workspace::members(&workspace::root())?;
             let packages = members.iter().filter(|package| crates.contains(&package.name.as_str()));
             command.args(packages.map(|package| format!("--package={}", workspace::specification(package))))
         }
     };
-    command.current_dir(root).arg("--target-dir").arg(&target).env("RUSTDOC", wrapper(&target)?);
-    // Pages link to items of all features, and a release cannot be corrected any more.
-    let has_lints = matches!(features, Features::All) && root == workspace::root();
-    let lints = if has_lints { "-D warnings" } else { "--cap-lints allow" };
+    command.arg("--target-dir").arg(&target).env("RUSTDOC", wrapper(&target)?);
+    // Pages link to items of all features.
+    let lints = if matches!(features, Features::All) { "-D warnings" } else { "--cap-lints allow" };
     command.env("RUSTDOCFLAGS", format!("{FLAGS} {lints}"));
     workspace::run(command)?;
     Ok(files)

@@ -107,8 +107,11 @@ const TABLE: &[Row] = &[
     Row { folder: "xtask", ours: USER_OF_THE_FACADE, optional: &[] },
 ];
 
-/// The only dependencies of the macro crates. Every other one would slow down the builds of all users.
-const MACRO_CRATES: &[&str] = &["syn", "quote", "proc-macro2", "toml_parser"];
+/// The only dependencies of `hydracache-macros`. Every other one would slow down the builds of all users.
+const MACRO_CRATES: &[&str] = &["syn", "quote", "proc-macro2", "toml_parser", "fnv", "parse-size", "strsim"];
+
+/// The only dependencies of the macros of `hydracache-memoize`.
+const MEMOIZE_MACRO_CRATES: &[&str] = &["syn", "quote", "proc-macro2", "toml_parser"];
 
 /// The only dependencies of `hydracache-memoize`, which small programs use alone.
 const MEMOIZE_CRATES: &[&str] = &["foldhash", "hashbrown", "inventory", "spin"];
@@ -144,7 +147,8 @@ pub(crate) fn violations(workspace: &Workspace) -> Vec<Violation> {
     for member in &workspace.members {
         internal(member, &mut found);
         match member.folder.as_str() {
-            "hydracache-macros" | MEMOIZE_MACROS => only_from(MACRO_CRATES, member, &mut found),
+            "hydracache-macros" => only_from(MACRO_CRATES, member, &mut found),
+            MEMOIZE_MACROS => only_from(MEMOIZE_MACRO_CRATES, member, &mut found),
             MEMOIZE => only_from(MEMOIZE_CRATES, member, &mut found),
             "hydracache-runtime" => {
                 runtime_manifest(member, &mut found);

@@ -9,6 +9,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
 use cargo_metadata::{Metadata, Package, Target};
+use toml_edit::{DocumentMut, value};
 
 use super::mistake::Edit;
 use super::program::{self, Program};
@@ -43,7 +44,8 @@ impl<'a> Service<'a> {
         let tests = tests.with_context(|| format!("the service needs a binary or a test called `{name}`"))?;
 
         let kind = if tests.is_bin() { "--bin" } else { "--test" };
-        let build = suite::on_workspace(&["test", "--no-run", kind, &name]);
+        // The test tools bring fastrand, which the workloads need.
+        let build = suite::on_workspace(&["test", "--no-run", "--test=tools", kind, &name]);
         let libraries = Libraries::after(build, metadata)?;
         let copy = metadata.target_directory.as_std_path().join("mistakes").join(name);
         let output = copy.with_extension("build");
@@ -106,9 +108,11 @@ impl<'a> Service<'a> {
     pub(super) fn build_copy(&self) -> anyhow::Result<Program> {
         let mut flags = self.build_dependencies(&self.package)?;
         // The workloads and some edits need these, even if the service does not.
-        for dependency in libraries::dependencies(self.metadata, "hydracache-runtime")? {
+        let of_runtime = libraries::dependencies(self.metadata, "hydracache-runtime")?;
+        let of_tools = libraries::dependencies(self.metadata, "hydracache-test-tools")?;
+        for dependency in of_runtime.iter().chain(of_tools) {
             let start = format!("--extern={}=", dependency.name);
-            let is_wanted = ["tokio", "uuid"].contains(&dependency.name.as_str());
+            let is_wanted = ["fastrand", "tokio", "uuid"].contains(&dependency.name.as_str());
             if is_wanted && !flags.iter().any(|flag| flag.starts_with(&start)) {
                 flags.extend(self.libraries.extern_flag(dependency));
             }
@@ -194,7 +198,29 @@ pub(super) fn edited<'e>(service: &Path, edits: impl IntoIterator<Item = &'e Edi
 /// What the manifests of a service inherit: our own manifest, without its members.
 fn workspace_tables() -> anyhow::Result<String> {
     let root = workspace::root();
-    let manifest = fs::read_to_string(root.join("Cargo.toml"))?;
-    let start = manifest.find("\n[workspace.package]").context("the manifest lacks `[workspace.package]`")?;
-    Ok(manifest[start..].replace("path = \"", &format!("path = \"{}/", root.display())))
+    let mut manifest: DocumentMut = fs::read_to_string(root.join("Cargo.toml"))?.parse()?;
+    let workspace = manifest["workspace"].as_table_mut().context("the manifest lacks `[workspace]`")?;
+    workspace.retain(|_, item| item.is_table());
+    workspace.set_implicit(true);
+    let dependencies =
+        workspace["dependencies"].as_table_mut().context("the workspace has no dependencies")?;
+    for (_, dependency) in dependencies.iter_mut() {
+        if let Some(path) = dependency.get("path").and_then(|path| path.as_str()) {
+            dependency["path"] = value(root.join(path).display().to_string());
+        }
+    }
+    Ok(format!("\n{manifest}"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_copy_inherits_our_dependencies_but_not_our_members() {
+        let manifest: DocumentMut = workspace_tables().unwrap().parse().unwrap();
+        let path = manifest["workspace"]["dependencies"]["hydracache"]["path"].as_str().unwrap();
+        assert_eq!(Path::new(path), workspace::root().join("hydracache"));
+        assert!(manifest["workspace"].get("members").is_none());
+    }
 }

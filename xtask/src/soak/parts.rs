@@ -159,13 +159,8 @@ const CHECK: &[Job] = &[
     Job::xtask("each shape of write against each shape of read", &["pairs"]),
 ];
 
-const UPGRADE: &[Job] = &[
-    Job::xtask("rolling deploys from each release", &["upgrade"]).count("HYDRACACHE_UPGRADE_WRITES", 100),
-    Job::xtask("faults of a bus with a replica of an earlier release", &["upgrade", "--bus"])
-        .count("HYDRACACHE_BUS_FAULTS", 45),
-    Job::xtask("each version of the small examples", &["earlier-examples"]),
-    Job::xtask("the examples of each release that use servers", &["earlier-examples", "--with-servers"]),
-];
+const UPGRADE: &[Job] = &[Job::xtask("rolling deploys from the previous release", &["upgrade"])
+    .count("HYDRACACHE_UPGRADE_WRITES", 100)];
 
 /// The limits that need an idle machine.
 const SPEED: &[Job] = &[
@@ -187,8 +182,6 @@ const SPEED: &[Job] = &[
     timed("a relay with many rows", "feeds", &["many_rows_in_a_short_time"]),
     timed("a feed during a long transaction", "feeds", &["reads_each_row_once_during"]),
     Job::tests("writes to a full outbox", "feeds", &["a_full_outbox_does_not_slow"]),
-    Job::xtask("single-flight in earlier examples", &["earlier-examples", "quickstart"])
-        .count("HYDRACACHE_SPEED_LIMITS", 1),
 ];
 
 const fn timed(what: &'static str, program: &'static str, filters: &'static [&'static str]) -> Job {

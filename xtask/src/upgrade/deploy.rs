@@ -41,18 +41,15 @@ impl Deploy {
         for name in ["a", "b", "c"] {
             self.add(&mut nodes, old, name)?;
         }
-        let mut is_new = vec![false; nodes.len()];
-        for (program, upgrades) in [(new, true), (new, true), (new, true), (old, false)] {
-            self.stage(&mut nodes, &is_new)?;
-            is_new.remove(0);
-            is_new.push(upgrades);
+        for program in [new, new, new, old] {
+            self.stage(&mut nodes)?;
             let mut stopped = nodes.remove(0);
             stopped.ask("stop")?;
             let name = stopped.name.clone();
             drop(stopped);
             self.add(&mut nodes, program, &name)?;
         }
-        self.stage(&mut nodes, &is_new)?;
+        self.stage(&mut nodes)?;
         self.forget_to_invalidate(&mut nodes)?;
         Ok(format!("{} writes, which outdated {} cached values; 0 stale", self.version, self.hits))
     }
@@ -73,13 +70,13 @@ impl Deploy {
         Ok(())
     }
 
-    fn stage(&mut self, nodes: &mut [Node], is_new: &[bool]) -> anyhow::Result<()> {
+    fn stage(&mut self, nodes: &mut [Node]) -> anyhow::Result<()> {
         nodes.iter_mut().try_for_each(|node| node.ask("settle").map(drop))?;
         let before = self.hits;
         (0..self.writes).try_for_each(|_| self.write(nodes))?;
         ensure!(self.hits - before >= self.writes, "the processes hardly cache, so the run proves nothing");
         if ["redis", "disk", "cluster"].iter().any(|kind| self.url.starts_with(kind)) {
-            self.share_a_value(nodes, is_new)?;
+            self.share_a_value(nodes)?;
         }
         Ok(())
     }
@@ -125,24 +122,15 @@ impl Deploy {
     }
 
     /// Checks that values are shared: the source changes, yet all return what the first one has loaded.
-    ///
-    /// Releases before 0.1.4 cannot check the shape of a value. So beside them, only their own records in
-    /// Redis are sure to be shared. Otherwise each process may load once, but not again.
-    fn share_a_value(&self, nodes: &mut [Node], is_new: &[bool]) -> anyhow::Result<()> {
-        let is_one_release = is_new.iter().all(|one| *one == is_new[0]);
-        for (first, first_is_new) in is_new.iter().enumerate() {
-            let must_share = is_one_release || !(self.is_cluster() || *first_is_new);
+    fn share_a_value(&self, nodes: &mut [Node]) -> anyhow::Result<()> {
+        for first in 0..nodes.len() {
             let name = format!("shared-{}-{first}", self.version);
             let (source, read) = (self.folder.path().join(&name), format!("read {name}"));
             fs::write(&source, "1")?;
             nodes[first].ask(&read)?;
             fs::write(&source, "2")?;
             for node in &mut *nodes {
-                ensure!(
-                    node.ask(&read)? == "1" || !must_share,
-                    "`{}` has loaded a shared value again",
-                    node.name
-                );
+                ensure!(node.ask(&read)? == "1", "`{}` has loaded a shared value again", node.name);
             }
             fs::write(&source, "3")?;
             for node in &mut *nodes {

@@ -8,7 +8,7 @@ use std::path::Path;
 
 use anyhow::{Context as _, bail, ensure};
 
-use crate::release::RELEASES;
+use crate::release::PREVIOUS;
 use crate::{history, workspace};
 
 const TABLE: &str = "ui-tests/compatibility/tests/workloads/figures.md";
@@ -22,14 +22,13 @@ pub(super) fn check() -> anyhow::Result<()> {
     if !history::is_available_for("the figures of the last release")? {
         return Ok(());
     }
-    let release = RELEASES.last().expect("the list is not empty");
-    let mut show = workspace::command(Path::new("git"), &["show", &format!("{release}:{TABLE}")]);
+    let mut show = workspace::command(Path::new("git"), &["show", &format!("{PREVIOUS}:{TABLE}")]);
     let released = workspace::output(&mut show)?;
     let today = fs::read_to_string(workspace::root().join(TABLE))?;
     let rises = unexplained_rises(&released, &today)?;
     ensure!(
         rises.is_empty(),
-        "these figures are higher than in {release}; give the reason in the last column of {TABLE}:\n  {}",
+        "these figures are higher than in {PREVIOUS}; give the reason in the last column of {TABLE}:\n  {}",
         rises.join("\n  ")
     );
     Ok(())
@@ -54,8 +53,7 @@ fn rows(page: &str) -> anyhow::Result<BTreeMap<String, Row<'_>>> {
     let mut rows = BTreeMap::new();
     for line in page.lines().filter(|line| line.starts_with('|')).skip(2) {
         let cells: Vec<_> = line.split_terminator('|').skip(1).map(str::trim).collect();
-        // Up to 0.1.25, the table also had a column for each earlier release.
-        let [workload, figure, .., number, reason] = cells[..] else { bail!("too few cells in `{line}`") };
+        let [workload, figure, number, reason] = cells[..] else { bail!("`{line}` needs four cells") };
         let recorded = number.parse().with_context(|| format!("no figure in `{line}`"))?;
         rows.insert(format!("{workload}: `{figure}`"), Row { recorded, reason });
     }
@@ -74,7 +72,7 @@ mod tests {
 
     #[test]
     fn only_a_higher_figure_without_a_reason_is_reported() {
-        let released = "| head |\n|-|\n| a | loads | 1 | 5 | |\n| a | age | | 5 | |\n| b | loads | | 5 | |";
+        let released = "| head |\n|-|\n| a | loads | 5 | |\n| a | age | 5 | |\n| b | loads | 5 | |";
         let today = "| head |\n|-|\n| a | loads | 6 | |\n| a | age | 6 | a limit |\n| b | loads | 5 | |\n\
                      | new | loads | 9 | |";
         assert_eq!(unexplained_rises(released, today).unwrap(), ["a: `loads` has risen from 5 to 6"]);
