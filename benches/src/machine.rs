@@ -4,7 +4,7 @@ use std::env::consts::{ARCH, OS};
 use std::fs;
 use std::process::Command;
 use std::thread;
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::Duration;
 
 /// Figures are published only if the load average is below this.
 const IDLE_LOAD: f64 = 1.0;
@@ -50,7 +50,7 @@ pub(crate) fn description() -> String {
         system().unwrap_or_else(|| OS.to_owned()),
         compiler().unwrap_or_else(|| "an unknown compiler".to_owned()),
         env!("CARGO_PKG_VERSION"),
-        today(),
+        time::OffsetDateTime::now_utc().date(),
         load().map_or_else(String::new, |load| format!("; load average at start: {load:.2}")),
     )
 }
@@ -93,33 +93,9 @@ fn load() -> Option<f64> {
     load.split_ascii_whitespace().next()?.parse().ok()
 }
 
-fn today() -> String {
-    let seconds = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_secs());
-    let (year, month, day) = civil(seconds / 86_400);
-    format!("{year}-{month:02}-{day:02}")
-}
-
-/// Converts days since 1970-01-01 into year, month and day. Computes with years that begin in March.
-fn civil(days: u64) -> (u64, u64, u64) {
-    let days = days + 719_468;
-    let (era, day_of_era) = (days / 146_097, days % 146_097);
-    let year_of_era = (day_of_era - day_of_era / 1_460 + day_of_era / 36_524 - day_of_era / 146_096) / 365;
-    let day_of_year = day_of_era - (365 * year_of_era + year_of_era / 4 - year_of_era / 100);
-    let march_month = (5 * day_of_year + 2) / 153;
-    let day = day_of_year - (153 * march_month + 2) / 5 + 1;
-    let month = if march_month < 10 { march_month + 3 } else { march_month - 9 };
-    (era * 400 + year_of_era + u64::from(month <= 2), month, day)
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn days_are_converted_to_dates() {
-        let dates = [0, 59, 11_016, 19_782, 20_778].map(civil);
-        assert_eq!(dates, [(1970, 1, 1), (1970, 3, 1), (2000, 2, 29), (2024, 2, 29), (2026, 11, 21)]);
-    }
 
     #[test]
     fn a_busy_machine_gets_five_minutes_to_become_idle() {

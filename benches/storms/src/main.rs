@@ -22,13 +22,26 @@ mod results;
 mod source;
 mod verdict;
 
+use lexopt::Arg::{Long, Value};
+use lexopt::ValueExt as _;
+
 fn main() -> anyhow::Result<()> {
-    let words: Vec<_> = std::env::args().skip(1).collect();
-    if words.is_empty() {
+    let mut writes = false;
+    let mut words = Vec::new();
+    let mut arguments = lexopt::Parser::from_env();
+    while let Some(argument) = arguments.next()? {
+        match argument {
+            Long("write") => writes = true,
+            Value(word) => words.push(word.string()?),
+            _ => return Err(argument.unexpected().into()),
+        }
+    }
+    if writes {
+        anyhow::ensure!(words.is_empty(), "`--write` writes all rows, so it takes no other argument");
+        results::write()
+    } else if words.is_empty() {
         println!("{}", results::tables().join("\n\n"));
         Ok(())
-    } else if words == ["--write"] {
-        results::write()
     } else {
         print_cells(&words)
     }

@@ -7,7 +7,6 @@
 
 use std::collections::BTreeMap;
 use std::error::Error;
-use std::ffi::OsString;
 use std::fs::{self, File, Metadata};
 use std::io::{self, Read as _};
 use std::path::{Path, PathBuf};
@@ -17,6 +16,7 @@ use std::time::SystemTime;
 use hydracache::settings::HydraCacheConfig;
 use hydracache::{DiskTier, HydraCache, Runtime, cached};
 use indicatif::{ProgressBar, ProgressStyle};
+use lexopt::Arg::{Long, Value};
 use sha2::{Digest as _, Sha256};
 
 const USAGE: &str = "usage: duplicates [--no-cache] [--refresh] <folder>
@@ -55,21 +55,26 @@ fn main() -> ExitCode {
 }
 
 fn run() -> Result<(), Box<dyn Error>> {
-    let mut arguments: Vec<OsString> = std::env::args_os().skip(1).collect();
-    let mut flag = |name: &str| arguments.extract_if(.., |argument| argument == name).count() > 0;
-    let cache = HydraCache::local()
-        .tier(DiskTier::for_program("duplicates")?)
-        .enabled(!flag("--no-cache"))
-        .refresh_all(flag("--refresh"));
+    let mut cache = HydraCache::local().tier(DiskTier::for_program("duplicates")?);
+    let mut operands = Vec::new();
+    let mut arguments = lexopt::Parser::from_env();
+    while let Some(argument) = arguments.next()? {
+        match argument {
+            Long("no-cache") => cache = cache.enabled(false),
+            Long("refresh") => cache = cache.refresh_all(true),
+            Value(operand) => operands.push(operand),
+            _ => return Err(USAGE.into()),
+        }
+    }
     let config = HydraCacheConfig::from_environment_with_prefix("DUPLICATES");
     let runtime = Runtime::builder().cache(cache).config(config).install()?;
 
     let disk = runtime.default_cache().disk().expect("the cache was built with one");
-    match &arguments[..] {
+    match &operands[..] {
         words if words == ["cache", "info"] => println!("{}", disk.info()?),
         words if words == ["cache", "clear"] => println!("removed {}", disk.clear()?),
         words if words == ["cache", "prune"] => println!("removed {}", disk.prune()?),
-        [folder] if !folder.to_string_lossy().starts_with('-') => search(Path::new(folder))?,
+        [folder] => search(Path::new(folder))?,
         _ => return Err(USAGE.into()),
     }
     for problem in runtime.problems() {

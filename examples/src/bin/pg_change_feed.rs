@@ -13,6 +13,8 @@ use std::time::Duration;
 use hydracache::HydraCache;
 use hydracache_db::sqlx::{DbCache, HydraCacheEntity, sqlx};
 use hydracache_db::{outbox, postgres};
+use lexopt::Arg::{Long, Value};
+use lexopt::ValueExt as _;
 use serde::{Deserialize, Serialize};
 use sqlx::postgres::{PgConnectOptions, PgPool, PgPoolOptions};
 use sqlx::{AssertSqlSafe, Connection, PgConnection};
@@ -48,11 +50,17 @@ impl Airports {
 
 #[tokio::main(flavor = "current_thread")]
 async fn main() -> Result<(), Box<dyn Error>> {
-    let (flags, urls): (Vec<_>, Vec<_>) = std::env::args().skip(1).partition(|word| word.starts_with("--"));
-    let url = urls
-        .into_iter()
-        .next()
-        .ok_or("pass the URL of a server, such as postgres://postgres@127.0.0.1:5432/postgres")?;
+    let mut once = false;
+    let mut url = None;
+    let mut arguments = lexopt::Parser::from_env();
+    while let Some(argument) = arguments.next()? {
+        match argument {
+            Long("once") => once = true,
+            Value(value) if url.is_none() => url = Some(value.string()?),
+            _ => return Err(argument.unexpected().into()),
+        }
+    }
+    let url = url.ok_or("pass the URL of a server, such as postgres://postgres@127.0.0.1:5432/postgres")?;
     let pool = create_schema(&url).await?;
     let airports = Airports { pool, cache: DbCache::new(HydraCache::local().build(), "airports") };
     let feed = postgres::change_feed(airports.pool.clone()).apply_to(&airports.cache).start().await?;
@@ -61,7 +69,7 @@ async fn main() -> Result<(), Box<dyn Error>> {
     airports.name("EGLL").await?;
     println!("EGLL is {:?}: {} load, then a hit", airports.name("EGLL").await?, airports.loads());
     let update = format!("update {SCHEMA}.airports set name = 'Heathrow' where icao = 'EGLL'");
-    if flags.iter().any(|flag| flag == "--once") {
+    if once {
         // A separate connection, not connected to the cache, as `psql` would be.
         let mut other_client = PgConnection::connect(&url).await?;
         sqlx::raw_sql(AssertSqlSafe(update.as_str())).execute(&mut other_client).await?;

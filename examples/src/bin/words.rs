@@ -2,10 +2,11 @@
 //! `docs/guide/disk.md`.
 
 use std::collections::HashSet;
-use std::{env, fs};
+use std::fs;
 
 use hydracache::settings::HydraCacheConfig;
 use hydracache::{DiskTier, HydraCache, Runtime, cached};
+use lexopt::prelude::*;
 use sha2::{Digest, Sha256};
 
 const RELEASE: &str = env!("CARGO_PKG_VERSION");
@@ -20,10 +21,16 @@ fn parse(text: &str) -> HashSet<String> {
 }
 
 fn main() -> Result<(), Box<dyn std::error::Error>> {
-    let (flags, files): (Vec<_>, Vec<_>) = env::args().skip(1).partition(|word| word.starts_with("--"));
-    let cache = HydraCache::local()
-        .tier(DiskTier::for_program("words")?)
-        .enabled(!flags.iter().any(|flag| flag == "--no-cache"));
+    let mut cache = HydraCache::local().tier(DiskTier::for_program("words")?);
+    let mut files = Vec::new();
+    let mut arguments = lexopt::Parser::from_env();
+    while let Some(argument) = arguments.next()? {
+        match argument {
+            Long("no-cache") => cache = cache.enabled(false),
+            Value(file) => files.push(file.string()?),
+            _ => return Err(argument.unexpected().into()),
+        }
+    }
     let config = HydraCacheConfig::from_environment_with_prefix("WORDS");
     let runtime = Runtime::builder().cache(cache).config(config).install()?;
 

@@ -43,6 +43,7 @@ use comparison::Plan;
 use database::Database;
 use hydracache::actuator::{self, HydraCacheActuator};
 use hydracache::{HydraCache, Runtime};
+use indicatif::HumanCount;
 use repository::Airports;
 
 /// Maximum number of cached entries: about a quarter of the distinct calls in the trace.
@@ -105,8 +106,8 @@ async fn replay(airports: &Airports, plan: Plan) -> Result<(), Failure> {
     let compared = comparison::compare(&calls, &plan, &airports.queries(), uncached, cached).await;
     let compared = compared.map_err(Failure::new)?;
     println!("{compared}");
-    let capacity = table::thousands(MAX_ENTRIES.into());
-    let distinct = table::thousands(calls.distinct(compared.replayed) as u128);
+    let capacity = HumanCount(MAX_ENTRIES);
+    let distinct = HumanCount(calls.distinct(compared.replayed) as u64);
     println!("The cache holds at most {capacity} entries; the replay contains {distinct} distinct calls.");
     Ok(())
 }

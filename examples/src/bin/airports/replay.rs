@@ -31,8 +31,9 @@ pub(crate) struct Report {
 
 impl Report {
     /// Requests a second.
-    pub(crate) fn throughput(&self) -> u128 {
-        u128::from(self.requests) * 1_000_000_000 / self.elapsed.as_nanos().max(1)
+    pub(crate) fn throughput(&self) -> u64 {
+        let rate = u128::from(self.requests) * 1_000_000_000 / self.elapsed.as_nanos().max(1);
+        u64::try_from(rate).unwrap_or(u64::MAX)
     }
 }
 

@@ -3,6 +3,8 @@
 use std::fmt::{self, Display, Formatter};
 use std::time::Duration;
 
+use indicatif::HumanCount;
+
 use crate::comparison::Comparison;
 use crate::replay::Report;
 
@@ -12,27 +14,27 @@ impl Display for Comparison {
         row(formatter, "at full speed", "without cache", "with cache")?;
         let mut both =
             |title, cell: fn(&Report) -> String| row(formatter, title, &cell(uncached), &cell(cached));
-        both("requests", |report| thousands(report.requests.into()))?;
+        both("requests", |report| HumanCount(report.requests).to_string())?;
         both("elapsed", |report| duration(report.elapsed))?;
-        both("throughput", |report| format!("{}/s", thousands(report.throughput())))?;
+        both("throughput", |report| format!("{}/s", HumanCount(report.throughput())))?;
         both("hit ratio", hit_ratio)?;
-        both("queries run", |report| thousands(report.queries.into()))?;
+        both("queries run", |report| HumanCount(report.queries).to_string())?;
         let saved = uncached.queries.saturating_sub(cached.queries);
-        row(formatter, "queries saved", "", &thousands(saved.into()))?;
+        row(formatter, "queries saved", "", &HumanCount(saved).to_string())?;
         let speedup = uncached.elapsed.div_duration_f64(cached.elapsed);
         row(formatter, "speed-up", "", &format!("{speedup:.1} x"))?;
         writeln!(formatter)?;
         let [without, with] = &self.paced;
-        row(formatter, &format!("at {}/s", thousands(self.rate.into())), "without cache", "with cache")?;
+        row(formatter, &format!("at {}/s", HumanCount(self.rate.into())), "without cache", "with cache")?;
         let mut both =
             |title, cell: fn(&Report) -> String| row(formatter, title, &cell(without), &cell(with));
-        both("requests", |report| thousands(report.requests.into()))?;
+        both("requests", |report| HumanCount(report.requests).to_string())?;
         both("p50", |report| duration(report.p50))?;
         both("p99", |report| duration(report.p99))?;
         both("hit ratio", hit_ratio)?;
         if self.replayed < self.planned {
-            let replayed = thousands(self.replayed as u128);
-            let planned = thousands(self.planned as u128);
+            let replayed = HumanCount(self.replayed as u64);
+            let planned = HumanCount(self.planned as u64);
             let budget = self.budget.as_secs();
             write!(
                 formatter,
@@ -70,19 +72,6 @@ fn duration(duration: Duration) -> String {
         _ => 2,
     };
     format!("{value:.digits$} {unit}")
-}
-
-/// Groups digits by three: 914145 becomes 914,145.
-pub(crate) fn thousands(number: u128) -> String {
-    let digits = number.to_string();
-    let mut grouped = String::with_capacity(digits.len() + digits.len() / 3);
-    for (index, digit) in digits.chars().enumerate() {
-        if index > 0 && (digits.len() - index).is_multiple_of(3) {
-            grouped.push(',');
-        }
-        grouped.push(digit);
-    }
-    grouped
 }
 
 #[cfg(test)]
@@ -134,8 +123,7 @@ Only the first 50,000 of 914,145 requests were replayed, because of the time lim
     }
 
     #[test]
-    fn numbers_are_grouped_and_durations_have_a_unit() {
-        assert_eq!([0, 999, 1_000, 1_234_567].map(thousands), ["0", "999", "1,000", "1,234,567"]);
+    fn durations_have_a_unit() {
         let shown =
             [999, 1_500, 45_678_900, 61_000_000_000].map(|nanos| duration(Duration::from_nanos(nanos)));
         assert_eq!(shown, ["999 ns", "1.50 µs", "45.7 ms", "61.0 s"]);

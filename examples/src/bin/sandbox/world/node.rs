@@ -1,6 +1,5 @@
 //! One instance of an application, with its cache.
 
-use std::fmt::Write as _;
 use std::sync::{Arc, mpsc};
 
 use anyhow::Result;
@@ -10,6 +9,7 @@ use axum::http::Request;
 use hydracache::actuator::HydraCacheActuator;
 use hydracache::registry::HydraCacheRegistry;
 use hydracache::{HydraCache, Runtime};
+use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::Value;
 use tokio::runtime::Handle;
 use tower::ServiceExt as _;
@@ -50,8 +50,8 @@ impl Node {
     ///
     /// It blocks, so that the scenario stands still meanwhile and each run has the same order.
     pub(crate) fn reason_of_miss(&self, stored_key: &str, outside: &Handle) -> Option<String> {
-        let mut path = format!("/caches/{}/explain?key=", self.cache.name());
-        stored_key.bytes().try_for_each(|byte| write!(path, "%{byte:02X}")).ok()?;
+        let key = utf8_percent_encode(stored_key, NON_ALPHANUMERIC);
+        let path = format!("/caches/{}/explain?key={key}", self.cache.name());
         let response = self.actuator.clone().oneshot(Request::get(path).body(Body::empty()).ok()?);
         let (sender, body) = mpsc::channel();
         outside.spawn(async move {
