@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use hydracache_runtime::CacheError;
+use hydracache_runtime::Error as CacheError;
 
 /// The category of an [`Error`], to match on.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]

@@ -34,7 +34,6 @@
 #![cfg_attr(docsrs, feature(doc_cfg))]
 
 pub mod core;
-mod deprecated;
 mod error;
 #[cfg_attr(
     not(feature = "planted-bugs"),
@@ -55,8 +54,6 @@ mod transport;
 
 #[cfg(feature = "nats")]
 pub use async_nats;
-#[allow(deprecated, reason = "for programs of earlier releases")]
-pub use deprecated::{Candidate, owner_for_key};
 pub use error::{Error, ErrorKind};
 #[cfg(feature = "planted-bugs")]
 #[doc(hidden)]

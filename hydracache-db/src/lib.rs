@@ -148,7 +148,6 @@
 mod boxed;
 mod cache;
 mod connection_queue;
-mod deprecated;
 #[cfg(feature = "diesel")]
 pub mod diesel;
 mod entity_tags;

@@ -48,7 +48,7 @@ pub(crate) fn expand(item: TokenStream) -> TokenStream {
         #only_warned
         impl #of_impl #framework::KeySegment for #name #of_type #bounds {
             #mark
-            fn write_segment(&self, __out: &mut #framework::SegmentWriter<'_>) {
+            fn write_segment(&self, __out: &mut #framework::key::SegmentWriter<'_>) {
                 #body
             }
         }

@@ -15,7 +15,3 @@ pub use hydracache_runtime::{
     ClusterPeerFetchRequest, ClusterPeerFetchResponse, ClusterRole, InMemoryCluster,
     InMemoryClusterDiscovery, InMemoryPeerFetch, PeerCall, PeerFunctions, PeerValue,
 };
-
-// Names of earlier releases.
-#[doc(hidden)]
-pub use hydracache_runtime::{ChitchatStyleDiscovery, RaftStyleMetadataControlPlane};

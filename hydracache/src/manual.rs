@@ -28,21 +28,9 @@ pub mod reference {
         attributes, audit, browser, bulk, check, disk, drivers, keys, limits, loads, memory, moving_over,
         nested, problems, recipes, replicas, rows, settings, sharing, stale_values, values
     );
-
-    #[doc(hidden)]
-    #[deprecated(since = "0.1.25", note = "this page is now part of `problems`")]
-    pub mod loading {}
-
-    #[doc(hidden)]
-    #[deprecated(since = "0.1.25", note = "this page is now part of the documentation of `HydraCache`")]
-    pub mod manual_api {}
 }
 
 /// Running Redis, a cluster or a database with the cache, and upgrading.
 pub mod operations {
     pages!(docs/operations: cluster, databases, redis, upgrading);
-
-    #[doc(hidden)]
-    #[deprecated(since = "0.1.25", note = "this page is now part of `upgrading`")]
-    pub mod older_releases {}
 }

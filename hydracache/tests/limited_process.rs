@@ -5,7 +5,8 @@
 
 use std::hint::black_box;
 
-use hydracache::{MAX_KEY_BYTES, cached};
+use hydracache::cached;
+use hydracache::key::MAX_KEY_BYTES;
 use libtest_mimic::{Arguments, Failed, Trial};
 
 /// The name of the test that a child process runs.

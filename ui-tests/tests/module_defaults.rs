@@ -2,7 +2,8 @@
 //!
 //! A program of its own, because it installs the runtime of the process.
 
-use hydracache::{HydraCache, Registry, Runtime, cached};
+use hydracache::registry::Registry;
+use hydracache::{HydraCache, Runtime, cached};
 
 #[cached]
 fn outside() -> u8 {

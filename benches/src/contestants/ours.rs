@@ -2,7 +2,8 @@
 
 use std::sync::OnceLock;
 
-use hydracache::{Audit, CacheOptions, HydraCache, Runtime, cached};
+use hydracache::audit::Audit;
+use hydracache::{CacheOptions, HydraCache, Runtime, cached};
 
 use crate::contestant::{Contestant, ContestantSpec, Expected, block_on};
 use crate::workload::{Failure, HIT_CAPACITY, Ids, MISS_CAPACITY, Record, key, load, wait_once};

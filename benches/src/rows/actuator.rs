@@ -7,8 +7,9 @@ use std::time::Duration;
 use axum::Router;
 use axum::body::{Body, to_bytes};
 use axum::http::Request;
+use hydracache::Runtime;
 use hydracache::actuator::HydraCacheActuator;
-use hydracache::{HydraCacheRegistry, Runtime};
+use hydracache::registry::HydraCacheRegistry;
 use tokio::runtime::Builder;
 use tower::ServiceExt;
 

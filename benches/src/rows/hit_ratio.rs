@@ -5,7 +5,8 @@ use ::cached::{Cached as _, LruCache};
 use foyer_memory::{
     Cache as Foyer, CacheBuilder, EvictionConfig, LfuConfig, LruConfig, S3FifoConfig, SieveConfig,
 };
-use hydracache::{CacheOptions, Eviction, HydraCache, cached};
+use hydracache::store::Eviction;
+use hydracache::{CacheOptions, HydraCache, cached};
 use traces::{OLTP, ORM, P3, Source, Trace, WEB};
 
 use crate::contestant::block_on;

@@ -1,7 +1,8 @@
 //! Heap memory per entry.
 
 use foyer_memory::{Cache as Foyer, CacheBuilder, S3FifoConfig};
-use hydracache::{CacheOptions, Eviction, HydraCache, HydraCacheEntity};
+use hydracache::store::Eviction;
+use hydracache::{CacheOptions, HydraCache, HydraCacheEntity};
 use mini_moka::sync::ConcurrentCacheExt as _;
 
 use crate::allocator::Watch;

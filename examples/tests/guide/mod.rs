@@ -8,7 +8,6 @@ mod check;
 mod command;
 mod computations;
 mod fix_mode;
-mod hidden_paths;
 #[cfg(feature = "http")]
 mod http;
 #[cfg(feature = "actix")]

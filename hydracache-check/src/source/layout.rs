@@ -37,11 +37,7 @@ pub(crate) fn package_directory() -> PathBuf {
 
 /// The text of a file, without its byte order mark. A comment in a legacy encoding does no harm.
 pub(crate) fn read_text(path: &Path) -> io::Result<String> {
-    let bytes = fs::read(path)?;
-    if bytes.starts_with(&[0xFF, 0xFE]) || bytes.starts_with(&[0xFE, 0xFF]) {
-        return Err(io::Error::other("it is UTF-16, not UTF-8"));
-    }
-    Ok(String::from_utf8_lossy(&bytes).trim_start_matches('\u{feff}').to_owned())
+    Ok(encoding_rs::UTF_8.decode(&fs::read(path)?).0.into_owned())
 }
 
 impl Layout {
@@ -188,12 +184,7 @@ impl Unreadable {
 
 /// A path outside `root` begins with `..`, so that a `skip_path` for it works in each checkout.
 fn relative(path: &Path, root: &Path) -> PathBuf {
-    for (steps, ancestor) in root.ancestors().enumerate() {
-        if let Ok(rest) = path.strip_prefix(ancestor) {
-            return Path::new(&"../".repeat(steps)).join(rest);
-        }
-    }
-    path.to_owned()
+    pathdiff::diff_paths(path, root).unwrap_or_else(|| path.to_owned())
 }
 
 fn existing(directory: &Path) -> Result<PathBuf, String> {

@@ -30,12 +30,13 @@ fn a_broken_migration_is_named_and_fails_if_it_may_hide_a_cascade() {
 }
 
 #[test]
-fn utf_16_is_named_and_a_latin_1_comment_is_harmless() {
+fn utf_16_is_read_and_a_latin_1_comment_is_harmless() {
     let project = Project::of(&[]);
     std::fs::write(project.path().join("1.sql"), b"-- caf\xe9\ncreate table a (b)").unwrap();
     assert_eq!(failures(project.with_club()), "");
-    std::fs::write(project.path().join("2.sql"), b"\xff\xfec\0").unwrap();
-    assert_contains(&failures(project.with_club()), "2.sql:1: this file cannot be read: it is UTF-16");
+    let utf_16 = "\u{feff}select 1;\ncreate table (".encode_utf16().flat_map(u16::to_le_bytes);
+    std::fs::write(project.path().join("2.sql"), utf_16.collect::<Vec<_>>()).unwrap();
+    assert_contains(&failures(project.with_club()), "2.sql:2: this statement does not parse");
 }
 
 #[test]

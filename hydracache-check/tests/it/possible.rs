@@ -161,7 +161,7 @@ fn a_part_in_a_group_of_tasks_is_not_followed() {
         "offer (after f",
     );
     assert_contains(&stale_with("let work = || part(1); tokio::spawn(work).await"), "offer (after f");
-    assert_eq!(stale_with("tasks.spawn(hydracache::tracked(async move { part(1) }));"), "");
+    assert_eq!(stale_with("tasks.spawn(hydracache::nested::tracked(async move { part(1) }));"), "");
     assert_eq!(stale_with("let text = part(1); tokio::spawn(async move { render(text) }).await"), "");
 }
 

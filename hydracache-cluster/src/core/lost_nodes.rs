@@ -1,7 +1,7 @@
 //! Rule 11: a node that goes without having left may take invalidations with it, so all caches are flushed.
 //!
 //! Each member works out from the log whether a flush is owed, so a new leader knows it too. The flush is an
-//! ordinary entry, which members of earlier releases apply.
+//! ordinary entry.
 
 use std::collections::VecDeque;
 use std::time::Duration;

@@ -154,7 +154,7 @@ impl HydraClusterBuilder {
         self.seeds([address])
     }
 
-    /// Another name of [`listen`](Self::listen), from earlier releases. Discovery uses the same port as
+    /// Another name of [`listen`](Self::listen). Discovery uses the same port as
     /// everything else.
     pub fn chitchat_udp(self, address: impl Into<String>) -> Self {
         self.listen(address)
@@ -263,7 +263,7 @@ impl HydraClusterBuilder {
         self
     }
 
-    /// Another name of [`start`](Self::start), from earlier releases.
+    /// Another name of [`start`](Self::start).
     ///
     /// # Errors
     ///

@@ -27,8 +27,8 @@ pub(super) const LOAD: &str = "/hydracache/v1/load";
 /// The name of the cluster, so that nodes of different clusters notice a wrong address.
 pub(super) const CLUSTER: HeaderName = HeaderName::from_static("x-hydracache-cluster");
 
-/// The node that a request is meant for, because its address may have passed to another one. Earlier releases
-/// neither send nor check it.
+/// The node that a request is meant for, because its address may have passed to another one. A call of a seed
+/// has none.
 pub(super) const RECIPIENT: HeaderName = HeaderName::from_static("x-hydracache-recipient");
 
 /// The value of [`RECIPIENT`]. It is a hash, because a node id may contain what a header may not.

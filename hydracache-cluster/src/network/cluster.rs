@@ -8,9 +8,9 @@ use std::time::Duration;
 use async_trait::async_trait;
 use hydracache_cluster_clients::__private::Background;
 use hydracache_runtime::{
-    CacheError, CacheInvalidationBus, CacheResult, ClusterBuilder, ClusterCandidate, ClusterControlPlane,
+    CacheInvalidationBus, CacheResult, ClusterBuilder, ClusterCandidate, ClusterControlPlane,
     ClusterGeneration, ClusterLease, ClusterLoads, ClusterLogStatus, ClusterMembership, ClusterNode,
-    HydraCache, PeerFunctions,
+    Error as CacheError, HydraCache, PeerFunctions,
 };
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep, timeout};

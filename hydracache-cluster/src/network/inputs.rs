@@ -6,7 +6,7 @@ use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
 use std::sync::{Arc, Weak};
 
 use bytes::Bytes;
-use hydracache_runtime::{CacheError, CacheResult, ClusterCandidate};
+use hydracache_runtime::{CacheResult, ClusterCandidate, Error as CacheError};
 use tokio::sync::oneshot;
 
 use super::links::Batch;

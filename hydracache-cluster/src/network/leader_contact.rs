@@ -3,7 +3,7 @@
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
-use hydracache_runtime::CacheError;
+use hydracache_runtime::Error as CacheError;
 use hydracache_runtime::bus_support::BusConnection;
 
 use super::clock;

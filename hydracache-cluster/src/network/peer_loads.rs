@@ -10,7 +10,7 @@ use async_trait::async_trait;
 use axum::http::StatusCode;
 use bytes::Bytes;
 use hydracache_runtime::{
-    CacheError, CacheResult, ClusterLoads, ErrorKind, PeerCall, PeerFunctions, PeerValue,
+    CacheResult, ClusterLoads, Error as CacheError, ErrorKind, PeerCall, PeerFunctions, PeerValue,
 };
 use serde::{Deserialize, Serialize};
 use tokio::runtime::Handle;
@@ -50,7 +50,7 @@ pub(super) struct Question {
     timeout: Duration,
 }
 
-/// The body of an answer. The dependencies of the value follow it, where earlier releases do not look.
+/// The body of an answer. The dependencies of the value follow it.
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) struct Answer {
     value: Bytes,

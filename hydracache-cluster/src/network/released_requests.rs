@@ -36,7 +36,6 @@ fn paths_headers_and_bodies_are_unchanged() {
     assert_eq!(read::<Answer>(b"\x01v\x02\x03\x00"), r#"Answer { value: b"v", fingerprint: 2, age: 3s }"#);
 }
 
-/// Version 0.1.21 has added it.
 #[test]
 fn the_header_with_the_recipient_is_unchanged() {
     assert_eq!(RECIPIENT, "x-hydracache-recipient");

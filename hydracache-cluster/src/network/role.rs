@@ -119,8 +119,7 @@ impl Following {
         let is_reached = self.heard_at.is_some_and(|at| now < at + LEASE);
         let mut commands = self.client.take_commands();
         commands.retain(|command| match command {
-            // Invalidations would wait for a node that cannot receive them. Members of earlier releases, for
-            // one, pass on the requests of a client but never answer it.
+            // Invalidations would wait for a node that cannot receive them.
             Command::Send { message: Message::RequestLease { .. }, .. } => is_reached,
             Command::SetMembers(members) => {
                 self.members = members.clone();

@@ -8,7 +8,6 @@ use std::net::SocketAddr;
 use ::chitchat::transport::{Transport, UdpTransport};
 use ::chitchat::{ChitchatHandle, ChitchatId, NodeState};
 use async_trait::async_trait;
-use hydracache_runtime::bus_support::{from_hex, to_hex};
 use hydracache_runtime::{CacheResult, ClusterCandidate, ClusterDiscovery, ClusterGeneration, ClusterRole};
 use tokio::sync::watch;
 
@@ -103,7 +102,7 @@ impl fmt::Debug for ChitchatDiscovery {
 impl ClusterDiscovery for ChitchatDiscovery {
     async fn announce(&self, candidate: ClusterCandidate) -> CacheResult<()> {
         let bytes = postcard::to_stdvec(&candidate).expect("a vector accepts any number of bytes");
-        self.tell(format!("{CANDIDATE}{}", candidate.node_id()), to_hex(&bytes)).await;
+        self.tell(format!("{CANDIDATE}{}", candidate.node_id()), hex::encode(&bytes)).await;
         Ok(())
     }
 
@@ -124,7 +123,9 @@ impl ClusterDiscovery for ChitchatDiscovery {
         }
         let mut latest: BTreeMap<&str, ClusterCandidate> = BTreeMap::new();
         for (node_id, candidate) in said(CANDIDATE) {
-            let Ok(candidate) = postcard::from_bytes::<ClusterCandidate>(&from_hex(candidate)) else {
+            let Ok(candidate) =
+                postcard::from_bytes::<ClusterCandidate>(&hex::decode(candidate).unwrap_or_default())
+            else {
                 continue;
             };
             let generation = candidate.requested_generation();

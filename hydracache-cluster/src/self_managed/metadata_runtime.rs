@@ -5,8 +5,8 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use async_trait::async_trait;
 use hydracache_runtime::{
-    CacheError, CacheInvalidationBus, CacheResult, ClusterCandidate, ClusterControlPlane, ClusterGeneration,
-    ClusterMembership, ClusterNode, ClusterNodes, InMemoryInvalidationBus,
+    CacheInvalidationBus, CacheResult, ClusterCandidate, ClusterControlPlane, ClusterGeneration,
+    ClusterMembership, ClusterNode, ClusterNodes, Error as CacheError, InMemoryInvalidationBus,
 };
 
 use crate::error::Error;

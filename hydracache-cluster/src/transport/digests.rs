@@ -8,7 +8,6 @@
 //! as long as new nodes overlap. Chitchat also panics if the digest of an answer nears 64 KiB. This socket
 //! therefore writes the digests itself, in the same format.
 
-use std::cell::LazyCell;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, HashSet};
 use std::net::SocketAddr;
@@ -30,9 +29,6 @@ const DEAD_BYTES: usize = 8 * 1024;
 
 /// The magic number, the version and the type of a message.
 const HEADER_BYTES: usize = 4;
-
-/// An answer without nodes or values: the header, the length of the digest and the end of the delta.
-const EMPTY_ANSWER_BYTES: usize = HEADER_BYTES + 2 + 1;
 
 /// The bytes of a node in a digest, besides its id.
 const VERSION_BYTES: usize = 3 * size_of::<u64>();
@@ -58,8 +54,8 @@ pub(super) struct ShortDigests {
     socket: Box<dyn Socket>,
     known: KnownNodes,
     pulses: Pulses,
-    /// The nodes in the call that chitchat has just got. The next message is its reply.
-    call: Option<Vec<Entry>>,
+    /// Whether chitchat has just got a call. The next message is its reply.
+    is_called: bool,
     resumed_at: Instant,
 }
 
@@ -70,33 +66,19 @@ impl ShortDigests {
             socket,
             known,
             pulses: Pulses { listed_for, last: BTreeMap::new() },
-            call: None,
+            is_called: false,
             resumed_at: Instant::now(),
         }
     }
 
-    /// The digest for a call, or for the answer to a `call`.
-    ///
-    /// An answer repeats the caller's entries for other dead nodes, as far as there is room. Otherwise an
-    /// earlier release would send all their values again and again, and might have no room for live ones.
-    async fn digest(&mut self, call: &[Entry]) -> Vec<u8> {
+    /// The digest for a call or an answer.
+    async fn digest(&mut self) -> Vec<u8> {
         let chitchat = self.known.lock().await;
         self.pulses.observe(&chitchat);
         let mut listed: HashSet<&ChitchatId> = chitchat.live_nodes().collect();
         listed.extend(self.pulses.latest_except(&listed));
-        let used = EMPTY_ANSWER_BYTES + listed.iter().copied().map(entry_bytes).sum::<usize>();
-        let dead = LazyCell::new(|| chitchat.dead_nodes().collect::<HashSet<_>>());
-        let mut count = 0;
-        let mut repeated = Vec::new();
-        for entry in call {
-            let is_left_out = !listed.contains(&entry.id) && dead.contains(&entry.id);
-            if is_left_out && used + repeated.len() + entry.bytes.len() <= DATAGRAM_BYTES {
-                count += 1;
-                repeated.extend_from_slice(&entry.bytes);
-            }
-        }
         let listed: Vec<&NodeState> = listed.into_iter().filter_map(|id| chitchat.node_state(id)).collect();
-        write_digest(&listed, count, &repeated)
+        write_digest(&listed, 0, &[])
     }
 
     /// With many dead nodes and little CPU time, the next round is always due, so chitchat never waits. The
@@ -112,12 +94,12 @@ impl ShortDigests {
 #[async_trait]
 impl Socket for ShortDigests {
     async fn send(&mut self, to: SocketAddr, message: ChitchatMessage) -> anyhow::Result<()> {
-        let message = match (message, self.call.take()) {
+        let message = match (message, std::mem::take(&mut self.is_called)) {
             (ChitchatMessage::Syn { cluster_id, .. }, _) => {
-                ChitchatMessage::Syn { cluster_id, digest: read_digest(&self.digest(&[]).await) }
+                ChitchatMessage::Syn { cluster_id, digest: read_digest(&self.digest().await) }
             }
-            (ChitchatMessage::Ack { delta }, Some(call)) => {
-                let digest = self.digest(&call).await;
+            (ChitchatMessage::Ack { delta }, true) => {
+                let digest = self.digest().await;
                 let fits = HEADER_BYTES + digest.len() + delta.serialized_len() <= DATAGRAM_BYTES;
                 let digest = read_digest(&digest);
                 if fits {
@@ -141,7 +123,7 @@ impl Socket for ShortDigests {
         let message = match message {
             // Chitchat replies to an answer with a delta alone, for which it always has room.
             ChitchatMessage::Syn { cluster_id, digest } if cluster_id == chitchat.cluster_id() => {
-                self.call = Some(entries_of(&digest));
+                self.is_called = true;
                 ChitchatMessage::SynAck { digest: with_dead_nodes(digest, &chitchat), delta: no_delta() }
             }
             ChitchatMessage::SynAck { digest, delta } => {
@@ -227,25 +209,6 @@ fn write_digest(nodes: &[&NodeState], more: u16, entries: &[u8]) -> Vec<u8> {
 
 fn entry_bytes(id: &ChitchatId) -> usize {
     id.serialized_len() + VERSION_BYTES
-}
-
-/// A node in a digest, and how it is encoded there.
-struct Entry {
-    id: ChitchatId,
-    bytes: Vec<u8>,
-}
-
-fn entries_of(digest: &impl Serializable) -> Vec<Entry> {
-    let digest = digest.serialize_to_vec();
-    let mut rest = &digest[size_of::<u16>()..];
-    let mut entries = Vec::new();
-    while !rest.is_empty() {
-        let id = ChitchatId::deserialize(&mut &*rest).expect("an entry begins with its id");
-        let bytes;
-        (bytes, rest) = rest.split_at(entry_bytes(&id));
-        entries.push(Entry { id, bytes: bytes.to_vec() });
-    }
-    entries
 }
 
 /// Generic, because chitchat does not export the type.

@@ -126,7 +126,7 @@ async fn nodes_find_each_other_and_join() {
 }
 
 #[tokio::test]
-async fn the_builder_knows_the_names_of_earlier_releases() {
+async fn the_builder_has_other_names_for_listen_and_start() {
     let cluster = HydraCluster::builder("orders")
         .node_id("member-a")
         .generation(ClusterGeneration::new(5))

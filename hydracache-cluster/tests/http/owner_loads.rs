@@ -10,7 +10,7 @@ use hydracache_cluster::http::{
     AxumPeerFetchService, OwnerLoadDescriptor, OwnerLoadRegistry, OwnerLoadRequest, OwnerLoadValue,
     OwnerLoading, PeerFetchReadThrough, PeerFetchReadThroughStatus, PeerFetchStore,
 };
-use hydracache_runtime::{CacheError, CacheOptions, CacheResult, ClusterGeneration, HydraCache};
+use hydracache_runtime::{CacheOptions, CacheResult, ClusterGeneration, Error as CacheError, HydraCache};
 
 use crate::{cluster, member, serve};
 

@@ -89,7 +89,7 @@ fn a_stream_that_begins_again_with_the_same_numbers_is_noticed() {
     });
 }
 
-/// Subscribers of earlier releases notice only a gap.
+/// A subscriber sees a gap in the numbers.
 #[tokio::test]
 async fn a_deleted_stream_continues_above_its_numbers() {
     let Some(server) = Server::start() else { return };

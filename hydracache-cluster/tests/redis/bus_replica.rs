@@ -49,7 +49,7 @@ pub(crate) async fn settle(writer: &HydraCache, reader: &HydraCache) {
     .await;
 }
 
-/// Appends messages, each under the name of its field. An earlier release writes `m`.
+/// Appends messages, each under the name of its field. A message without a stamp has `m`.
 pub(crate) fn append(server: &Server, entries: impl IntoIterator<Item = (String, CacheInvalidationMessage)>) {
     let mut all = redis::pipe();
     for (field, message) in entries {

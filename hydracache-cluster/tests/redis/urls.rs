@@ -40,10 +40,7 @@ fn an_ignored_part_is_reported_with_the_form_that_works() {
             assert!(problems.contains(advice) && !problems.contains("secret"), "{part}: {problems}");
         }
     }
-    assert!(
-        !server.command(&["INFO", "keyspace"]).contains("db5"),
-        "earlier releases use the database 0 too"
-    );
+    assert!(!server.command(&["INFO", "keyspace"]).contains("db5"), "the parameter selects no database");
     assert_eq!(problems_with(&(server.url() + "/5?protocol=resp3")), ["", ""]);
     assert!(server.info("db5").starts_with("keys="));
 }

@@ -60,7 +60,6 @@ mod db_query;
     any(feature = "diesel-async-postgres", feature = "diesel-async-mysql")
 ))]
 mod deadpool;
-mod deprecated;
 mod errors;
 mod status;
 mod transaction;
@@ -74,13 +73,6 @@ pub use self::async_source::DieselAsyncSource;
 #[cfg(feature = "diesel-async")]
 pub use self::async_transaction::TransactionBody;
 pub use self::backend::DieselBackend;
-#[cfg(feature = "diesel-async")]
-#[allow(deprecated, reason = "for programs of earlier releases")]
-pub use self::deprecated::DieselAsyncQueryExt;
-#[doc(hidden)]
-pub use self::deprecated::DieselCache;
-#[allow(deprecated, reason = "for programs of earlier releases")]
-pub use self::deprecated::DieselQueryExt;
 pub use crate::{
     CacheEntity, DbCache, DbError, DbErrorKind, DbQuery, HydraCacheEntity, Invalidations,
     PreparedQueryPolicy, QueryCachePolicy, RefreshPolicy, Result,

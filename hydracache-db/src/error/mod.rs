@@ -10,7 +10,7 @@ use std::error::Error as StdError;
 use std::fmt;
 use std::sync::Arc;
 
-use hydracache_runtime::{CacheError, LoadError};
+use hydracache_runtime::{Error as CacheError, LoadError};
 
 use crate::boxed::BoxError;
 

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use ::sqlx::Pool;
 use async_trait::async_trait;
-use hydracache_runtime::bus_support::{TaskReceiver, to_hex};
+use hydracache_runtime::bus_support::TaskReceiver;
 use hydracache_runtime::{
     CacheInvalidationBus, CacheInvalidationFrame, CacheInvalidationMessage, CacheInvalidationReceive,
     CacheInvalidationReceiver, CacheResult, Error, Marker, ReadProgress,
@@ -136,7 +136,7 @@ impl<DB: OutboxDatabase> OutboxBus<DB> {
             poll: POLL,
             max_lag: ReadProgress::DEFAULT_MAX_LAG,
             position: position.into(),
-            id: to_hex(Marker::random().as_bytes()),
+            id: hex::encode(Marker::random().as_bytes()),
             published: Mutex::default(),
         };
         Ok(Self { shared: Arc::new(shared), runtime: Handle::current() })

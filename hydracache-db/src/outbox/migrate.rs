@@ -12,7 +12,7 @@ const MYSQL_LOCK: &str =
 
 /// Creates the outbox tables, or brings those of an earlier release up to date. No row is lost.
 ///
-/// Several programs can do it at the same time, and processes of earlier releases keep working. In MySQL and
+/// Several programs can do it at the same time. Stop the processes that write format 1 first. In MySQL and
 /// MariaDB an upgrade copies the table `hydracache_outbox`, and writers wait for that: trim a large one
 /// first.
 ///

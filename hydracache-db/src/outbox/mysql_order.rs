@@ -8,7 +8,7 @@
 use ::sqlx::mysql::MySqlDatabaseError;
 use ::sqlx::{AssertSqlSafe, Error, MySqlConnection, MySqlPool, Result};
 
-use super::statement::{ids_of_format_1_below, list};
+use super::statement::list;
 
 /// The number of rows that one transaction moves. Few enough that the answers fit into the socket of a frozen
 /// process.
@@ -27,9 +27,8 @@ pub(super) async fn put_in_order(pool: &MySqlPool, floor: i64) -> Result<i64> {
     let mut connection = pool.acquire().await?;
     let mut highest = floor;
     loop {
-        let new =
-            format!("select id from hydracache_outbox where id > ? or id < ? order by id limit {BATCH}");
-        let new = ::sqlx::query_scalar(AssertSqlSafe(new)).bind(floor).bind(ids_of_format_1_below(floor));
+        let new = format!("select id from hydracache_outbox where id > ? order by id limit {BATCH}");
+        let new = ::sqlx::query_scalar(AssertSqlSafe(new)).bind(floor);
         let ids: Vec<i64> = new.fetch_all(&mut *connection).await?;
         let Some(last) = ids.last() else {
             ::sqlx::raw_sql(RECORD_GAP).execute(&mut *connection).await?;

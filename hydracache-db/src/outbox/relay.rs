@@ -62,9 +62,6 @@ pub struct Relayed {
     pub skipped: u64,
     /// The number of published rows that were deleted because of their age.
     pub trimmed: u64,
-    /// The former name of [`unknown`](Self::unknown).
-    #[deprecated(note = "use `unknown`")]
-    pub left: u64,
 }
 
 impl<DB: OutboxDatabase> OutboxRelay<DB> {
@@ -139,8 +136,7 @@ impl<DB: OutboxDatabase> OutboxRelay<DB> {
         self.flushes.withdraw(Instant::now(), self.targets.caches());
         self.store(&reader).await?;
         relayed.trimmed = trim_published(&self.pool, self.keep).await?;
-        #[allow(deprecated, reason = "the former name has the same value")]
-        Ok(Relayed { left: relayed.unknown, ..relayed })
+        Ok(relayed)
     }
 
     /// How far the last run has got, and on which server.

@@ -41,15 +41,6 @@ impl From<Option<&str>> for Value {
     }
 }
 
-/// In MySQL: the id below which a search for new rows looks as well, although it begins above `floor`.
-///
-/// In upgraded tables, the ids that the server chooses begin at 2^61. Writers of format 1 still use lower
-/// ones.
-pub(super) fn ids_of_format_1_below(floor: i64) -> i64 {
-    const FIRST_AFTER_UPGRADE: i64 = 1 << 61;
-    if (FIRST_AFTER_UPGRADE..i64::MAX).contains(&floor) { FIRST_AFTER_UPGRADE } else { 0 }
-}
-
 /// The list of numbers in an `in (..)`.
 pub(super) fn list(numbers: impl IntoIterator<Item = i64>) -> String {
     let numbers: Vec<String> = numbers.into_iter().map(|number| number.to_string()).collect();

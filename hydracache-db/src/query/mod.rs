@@ -3,8 +3,6 @@
 #[cfg(any(feature = "sqlx", feature = "diesel-async", feature = "sea-orm"))]
 mod connection_read;
 mod db_query;
-#[cfg(any(feature = "sqlx", feature = "sea-orm", feature = "diesel"))]
-mod former_trait;
 #[cfg_attr(not(feature = "sqlx"), allow(dead_code, reason = "only sqlx shows its statements and databases"))]
 mod key_checks;
 mod many;
@@ -18,8 +16,6 @@ pub(crate) use connection_read::TransactionState;
 pub use db_query::DbQuery;
 #[cfg(any(feature = "sqlx", feature = "diesel-async", feature = "sea-orm"))]
 pub(crate) use db_query::existing;
-#[cfg(any(feature = "sqlx", feature = "sea-orm", feature = "diesel"))]
-pub(crate) use former_trait::former_trait;
 pub use many::DbMany;
 #[cfg(feature = "sea-orm")]
 pub(crate) use options::{QueryOptions, query_options_methods};

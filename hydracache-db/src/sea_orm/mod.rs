@@ -64,7 +64,6 @@
 
 mod cached_select;
 mod db_query;
-mod deprecated;
 mod errors;
 mod pool;
 mod primary_key;
@@ -78,10 +77,6 @@ mod transaction;
 pub use ::sea_orm;
 
 pub use self::cached_select::CachedSelect;
-#[doc(hidden)]
-pub use self::deprecated::SeaOrmCache;
-#[allow(deprecated, reason = "for programs of earlier releases")]
-pub use self::deprecated::SeaOrmQueryExt;
 pub use self::pool::queue_for_query;
 pub use self::select::SeaOrmSelect;
 pub use self::source::SeaOrmSource;

@@ -1,7 +1,5 @@
 //! The cache key of a SQL statement.
 
-use std::fmt::Write as _;
-
 use ::sea_orm::{Statement, Value};
 use sha2::{Digest, Sha256};
 
@@ -45,12 +43,7 @@ pub(super) fn key_of(table: &str, statement: &Statement, shape: Shape, row: &str
             }
         }
     }
-    let mut key = format!("{table}:select:");
-    for byte in digest.finalize() {
-        // Writing to a `String` cannot fail.
-        let _ = write!(key, "{byte:02x}");
-    }
-    key
+    format!("{table}:select:{}", hex::encode(digest.finalize()))
 }
 
 #[cfg(test)]

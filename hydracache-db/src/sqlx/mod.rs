@@ -27,7 +27,6 @@
 //! ```
 
 mod db_query;
-mod deprecated;
 mod errors;
 mod query;
 mod source;
@@ -35,11 +34,6 @@ mod transaction;
 
 pub use ::sqlx;
 
-#[allow(deprecated, reason = "for programs of earlier releases")]
-pub use self::deprecated::{OfConnection, OfPool, OfPooled, OfTransaction, SqlxQueryExt};
-// The former name. Rust cannot deprecate another name of a trait.
-#[doc(hidden)]
-pub use self::query::SqlxQuery as SqlxRead;
 pub use self::query::SqlxQuery;
 pub use self::source::{ConnectionSource, PoolSource, PooledConnectionSource, SqlxSource, TransactionSource};
 pub use crate::{

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use diesel::SqliteConnection;
 use diesel::prelude::*;
 use diesel::result::{DatabaseErrorKind, Error};
-use hydracache_db::diesel::{DbError, DbErrorKind, DieselCache, diesel};
+use hydracache_db::diesel::{DbCache, DbError, DbErrorKind, diesel};
 use hydracache_db::outbox::Dialect;
 use hydracache_runtime::HydraCache;
 use tempfile::TempDir;
@@ -41,7 +41,7 @@ fn database() -> Option<Database> {
 
 #[tokio::test]
 async fn the_example_of_earlier_releases_runs() -> hydracache_db::diesel::Result<()> {
-    let queries = DieselCache::new(HydraCache::local().build(), "diesel");
+    let queries = DbCache::new(HydraCache::local().build(), "diesel");
     let user_name = queries
         .entity::<String>("user", 42)
         .collection_tag("users")
@@ -53,7 +53,7 @@ async fn the_example_of_earlier_releases_runs() -> hydracache_db::diesel::Result
 
 #[tokio::test]
 async fn a_function_can_return_the_error_of_diesel() {
-    async fn read(cache: &DieselCache, found: QueryResult<String>) -> QueryResult<String> {
+    async fn read(cache: &DbCache, found: QueryResult<String>) -> QueryResult<String> {
         Ok(cache.entity("user", 42).diesel_one(|| found).await?)
     }
     let cache = users();

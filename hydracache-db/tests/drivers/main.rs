@@ -10,7 +10,7 @@ mod diesel_async_mysql;
 mod diesel_async_postgres;
 mod diesel_postgres;
 mod diesel_sqlite;
-mod earlier_releases;
+mod reference;
 mod sea_orm_mysql;
 mod sea_orm_postgres;
 mod sea_orm_sqlite;

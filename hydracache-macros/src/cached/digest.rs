@@ -3,6 +3,9 @@
 //! It must not depend on comments, on rustfmt, or on the version of this crate: a changed digest costs users
 //! all their stored values.
 
+use std::hash::Hasher as _;
+
+use fnv::FnvHasher;
 use proc_macro2::{Delimiter, Literal, Span, TokenStream, TokenTree};
 use quote::ToTokens;
 use syn::visit_mut::{self, VisitMut};
@@ -16,9 +19,9 @@ pub(crate) fn of_body(body: &Block) -> u64 {
 }
 
 pub(crate) fn of_tokens(tokens: TokenStream) -> u64 {
-    let mut digest = Fnv(0xcbf2_9ce4_8422_2325);
+    let mut digest = Digest::default();
     digest.add_tokens(tokens);
-    digest.0
+    digest.0.finish()
 }
 
 /// Always equally long, because rust-analyzer finds the cursor in an expansion by its offset.
@@ -86,9 +89,10 @@ fn remove_braces(body: &mut Expr) {
 }
 
 /// FNV-1a with 64 bits.
-struct Fnv(u64);
+#[derive(Default)]
+struct Digest(FnvHasher);
 
-impl Fnv {
+impl Digest {
     fn add_tokens(&mut self, tokens: TokenStream) {
         let mut rest = &*tokens.into_iter().collect::<Vec<_>>();
         while let [first, after @ ..] = rest {
@@ -131,9 +135,8 @@ impl Fnv {
 
     /// No text has the byte that ends it.
     fn add(&mut self, text: &str) {
-        for byte in text.bytes().chain([0xff]) {
-            self.0 = (self.0 ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3);
-        }
+        self.0.write(text.as_bytes());
+        self.0.write_u8(0xff);
     }
 }
 

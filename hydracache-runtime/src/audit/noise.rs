@@ -4,7 +4,6 @@ use std::time::SystemTime;
 
 use super::tree::Tree;
 use crate::base::platform::wall_clock;
-use crate::base::sort::sort_by;
 
 /// What programs put between the items of a collection that they join. Leaves are printed with `Debug`.
 const SEPARATORS: [&str; 7] = [",", ";", "|", "&", "\\n", "\\t", " "];
@@ -51,7 +50,7 @@ fn are_close(one: &str, other: &str, is_single: bool) -> bool {
 /// The characters of a text, sorted.
 fn characters(text: &str) -> Vec<char> {
     let mut all: Vec<char> = text.chars().collect();
-    sort_by(&mut all, Ord::cmp);
+    all.sort_unstable();
     all
 }
 
@@ -59,7 +58,7 @@ fn characters(text: &str) -> Vec<char> {
 fn items<'a>(text: &'a str, separator: &str) -> Vec<&'a str> {
     let is_around = |c: char| c.is_whitespace() || "\"\\[]{}()".contains(c);
     let mut items: Vec<_> = text.split(separator).map(|item| item.trim_matches(is_around)).collect();
-    sort_by(&mut items, Ord::cmp);
+    items.sort_unstable();
     items
 }
 

@@ -1,37 +1,37 @@
 //! What the audits of all caches know together: what they have covered, and their open alarms.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::panic::Location;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::thread::{self, ThreadId};
 
-use crate::base::sorted_map::SortedMap;
 use crate::base::sync::PlainMutex;
 
-type Names = PlainMutex<SortedMap<String, ()>>;
+type Names = PlainMutex<BTreeSet<String>>;
 
 static IS_USED: AtomicBool = AtomicBool::new(false);
 
 /// The number of checks, by the name of the annotated function.
-static CHECKS: PlainMutex<SortedMap<String, u64>> = PlainMutex::new(SortedMap::new());
+static CHECKS: PlainMutex<BTreeMap<String, u64>> = PlainMutex::new(BTreeMap::new());
 
 /// The number of outdated values that tests have accepted because they expire, by the name of the function.
-static PASSED: PlainMutex<SortedMap<String, u64>> = PlainMutex::new(SortedMap::new());
+static PASSED: PlainMutex<BTreeMap<String, u64>> = PlainMutex::new(BTreeMap::new());
 
 /// The functions with a value that could not be compared as a whole.
-static NOT_COMPARABLE: Names = PlainMutex::new(SortedMap::new());
+static NOT_COMPARABLE: Names = PlainMutex::new(BTreeSet::new());
 
 /// The functions with a cached call that could not be repeated after a write.
-static SKIPPED_AFTER_WRITE: Names = PlainMutex::new(SortedMap::new());
+static SKIPPED_AFTER_WRITE: Names = PlainMutex::new(BTreeSet::new());
 
 /// The functions whose value has differed only in what serde skips.
-static HIDDEN_DIFFERENCES: Names = PlainMutex::new(SortedMap::new());
+static HIDDEN_DIFFERENCES: Names = PlainMutex::new(BTreeSet::new());
 
 /// The functions with an argument that could not be cloned.
-static NOT_CLONEABLE: Names = PlainMutex::new(SortedMap::new());
+static NOT_CLONEABLE: Names = PlainMutex::new(BTreeSet::new());
 
 /// The file and the line of each annotated write that has run.
-static WRITES: PlainMutex<SortedMap<(&str, u32), ()>> = PlainMutex::new(SortedMap::new());
+static WRITES: PlainMutex<BTreeSet<(&str, u32)>> = PlainMutex::new(BTreeSet::new());
 
 static ALARMS: PlainMutex<Vec<Arc<Alarm>>> = PlainMutex::new(Vec::new());
 
@@ -46,7 +46,7 @@ pub(super) fn record_use() {
 }
 
 pub(crate) fn record_check(function: &str) {
-    *CHECKS.lock().get_or_insert(function, || 0) += 1;
+    *CHECKS.lock().entry(function.to_owned()).or_default() += 1;
 }
 
 pub(crate) fn checks_of(function: &str) -> u64 {
@@ -54,7 +54,7 @@ pub(crate) fn checks_of(function: &str) -> u64 {
 }
 
 pub(super) fn record_passed(function: &str) {
-    *PASSED.lock().get_or_insert(function, || 0) += 1;
+    *PASSED.lock().entry(function.to_owned()).or_default() += 1;
 }
 
 /// How many outdated values have passed, and the names of their functions.
@@ -69,57 +69,47 @@ pub(crate) fn passed() -> (u64, Vec<String>) {
 }
 
 pub(super) fn record_not_comparable(function: &str) {
-    add(&NOT_COMPARABLE, function);
+    NOT_COMPARABLE.lock().insert(function.to_owned());
 }
 
 pub(crate) fn is_not_comparable(function: &str) -> bool {
-    contains(&NOT_COMPARABLE, function)
+    NOT_COMPARABLE.lock().contains(function)
 }
 
 pub(super) fn record_hidden_difference(function: &str) {
-    add(&HIDDEN_DIFFERENCES, function);
+    HIDDEN_DIFFERENCES.lock().insert(function.to_owned());
     record_not_comparable(function);
 }
 
 pub(crate) fn has_hidden_difference(function: &str) -> bool {
-    contains(&HIDDEN_DIFFERENCES, function)
+    HIDDEN_DIFFERENCES.lock().contains(function)
 }
 
 pub(super) fn record_not_cloneable(function: &str) {
-    add(&NOT_CLONEABLE, function);
+    NOT_CLONEABLE.lock().insert(function.to_owned());
 }
 
 pub(crate) fn is_not_cloneable(function: &str) -> bool {
-    contains(&NOT_CLONEABLE, function)
+    NOT_CLONEABLE.lock().contains(function)
 }
 
 pub(super) fn record_skipped_after_write(function: &str) {
-    add(&SKIPPED_AFTER_WRITE, function);
+    SKIPPED_AFTER_WRITE.lock().insert(function.to_owned());
 }
 
 pub(crate) fn was_skipped_after_write(function: &str) -> bool {
-    contains(&SKIPPED_AFTER_WRITE, function)
-}
-
-#[inline(never)]
-fn add(names: &Names, function: &str) {
-    names.lock().get_or_insert(function, || ());
-}
-
-#[inline(never)]
-fn contains(names: &Names, function: &str) -> bool {
-    names.lock().get(function).is_some()
+    SKIPPED_AFTER_WRITE.lock().contains(function)
 }
 
 #[inline]
 pub(crate) fn record_write(place: &'static Location<'static>) {
     if is_used() {
-        WRITES.lock().get_or_insert(&(place.file(), place.line()), || ());
+        WRITES.lock().insert((place.file(), place.line()));
     }
 }
 
 pub(crate) fn has_written(file: &'static str, line: u32) -> bool {
-    WRITES.lock().get(&(file, line)).is_some()
+    WRITES.lock().contains(&(file, line))
 }
 
 /// An entry that a write of a test has left outdated. The caller of the write may still invalidate it, so the

@@ -6,8 +6,6 @@ use std::fmt::{self, Error};
 
 use serde::ser::{self, Serialize};
 
-use crate::base::sort::sort_by;
-
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Tree {
     Leaf(String),
@@ -31,7 +29,7 @@ impl Tree {
             Self::Parts(_, parts) => parts.iter_mut().for_each(|(_, part)| part.sort()),
             Self::List(items) => {
                 items.iter_mut().for_each(Self::sort);
-                sort_by(items, Ord::cmp);
+                items.sort();
             }
         }
     }
@@ -78,7 +76,7 @@ impl Builder {
     }
 
     fn sorted(mut self) -> Tree {
-        sort_by(&mut self.parts, Ord::cmp);
+        self.parts.sort();
         Tree::Parts(self.variant.to_owned(), self.parts)
     }
 }

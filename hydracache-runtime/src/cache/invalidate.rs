@@ -1,6 +1,7 @@
 //! Invalidating keys, tags, namespaces and the whole cache.
 
 use super::HydraCache;
+use crate::engine::targets_of_tag;
 use crate::engine::{Initiator, WriteKind};
 use crate::invalidation::CacheInvalidation;
 use crate::invalidation::receipt::WriteReceipt;
@@ -28,7 +29,7 @@ impl HydraCache {
     {
         let mut all = smallvec::SmallVec::<[_; 2]>::new();
         for tag in tags {
-            all.extend(self.engine.targets_of_tag(tag.as_ref()));
+            all.extend(targets_of_tag(tag.as_ref()));
         }
         self.engine.invalidate_all(&all, Initiator::here())
     }
@@ -58,7 +59,7 @@ impl HydraCache {
     }
 
     pub(crate) fn invalidate_prefix_by(&self, prefix: &str, by: Initiator<'_>) -> WriteReceipt<u64> {
-        // A `:` at the end is removed, because caches of earlier releases on the bus do not accept it.
+        // A `:` at the end is removed, so that a prefix has one form in a frame.
         let prefix = whole_segments(prefix);
         let remove = || Ok(self.engine.invalidate_prefix(prefix, by));
         self.engine.write(WriteKind::SourceChanged, remove, || CacheInvalidation::Prefix(prefix.to_owned()))

@@ -1,9 +1,8 @@
 //! [`Replaced`]: dependencies that an entry in memory has replaced by coarser ones.
 //!
-//! A second tier has no coarse markers, because earlier releases would not change them. So the record of the
+//! A second tier has no coarse markers, because writers change only the exact ones. So the record of the
 //! entry lists the exact ones.
 
-use crate::base::sort::sort_by_key;
 use crate::base::sync::Arc;
 
 /// A reader copies up to this many elements, and shares the others.
@@ -54,7 +53,7 @@ impl<T: Clone> Replaced<T> {
         }
         // A long list loses its duplicates, and is shared with readers from now on.
         if self.own.len() > COPIED.min(limit) {
-            sort_by_key(&mut self.own, &address);
+            self.own.sort_by_key(&address);
             self.own.dedup_by_key(|one| address(one));
             self.is_lost |= self.own.len() > limit;
             self.shared.push(std::mem::take(&mut self.own).into());

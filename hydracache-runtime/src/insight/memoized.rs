@@ -7,7 +7,6 @@ use hydracache_memoize::__memoize::{Site, sites};
 use serde::Serialize;
 
 use super::Insight;
-use crate::base::sort::sort_by_key;
 
 /// A memoized function with a name that no other one has.
 pub(super) struct Memoized {
@@ -35,7 +34,7 @@ impl Memoized {
     /// source order. No path ends like that.
     pub(super) fn all() -> Vec<Self> {
         let mut sites: Vec<_> = sites().collect();
-        sort_by_key(&mut sites, |site| (site.name(), site.file(), site.line()));
+        sites.sort_by_key(|site| (site.name(), site.file(), site.line()));
         let mut all = Vec::new();
         for namesakes in sites.chunk_by(|one, other| one.name() == other.name()) {
             for (number, &site) in (1..).zip(namesakes) {

@@ -64,8 +64,8 @@ pub(super) fn in_tag(id: &str) -> String {
 }
 
 /// All forms of the id in tags, first that of [`in_tag`]. One cannot serve all: `ß` is `ss` in MySQL and `s`
-/// in MariaDB, and German phone books write `ü` as `ue`. The last form is that of release 0.1.1, whose
-/// processes may still be running.
+/// in MariaDB, and German phone books write `ü` as `ue`. The last form is plain lower case, which a
+/// writer with a plain tag uses.
 pub(crate) fn in_all_tags(id: &str) -> Vec<String> {
     let small = with_escapes(&id.to_lowercase());
     let in_phone_book = small.replace('ä', "ae").replace('ö', "oe").replace('ü', "ue");

@@ -4,7 +4,7 @@
 //! may return something else there. So does `%type(u64)` for an `impl Trait`. An invalidation concerns the
 //! value, and so all zones and types:
 //!
-//! - Other processes get the key without marks, which earlier releases have too.
+//! - Other processes get the key without marks, which is its stored form.
 //! - An entry with marks has the tag of its instants, whose version each write of such a key bumps.
 //! - Tags have no marks.
 

@@ -143,7 +143,7 @@ pub(crate) fn spawn_blocking_refresh(
         } else if let Some(runtime) = runtime {
             runtime.spawn_blocking(run);
         } else if let Err(error) = start_thread("hydracache-refresh", run) {
-            tracing::warn!(target: "hydracache_runtime::load::background", %error, "a value could not be refreshed");
+            tracing::warn!(%error, "a value could not be refreshed");
         }
     }));
 }

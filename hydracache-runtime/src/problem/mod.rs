@@ -50,16 +50,6 @@ pub(crate) static OF_PROCESS: Problems = Problems::new();
 #[doc(hidden)]
 #[macro_export]
 macro_rules! __report_problem {
-    (target: $target:expr, $list:expr, $kind:expr, $subject:expr, finding = $finding:expr $(,)?) => {
-        if let Some(problem) = $list.add_finding($kind, $subject, $finding) {
-            tracing::warn!(target: $target, "{problem}");
-        }
-    };
-    (target: $target:expr, $list:expr, $kind:expr, $subject:expr, $($why:tt)+) => {
-        if let Some(problem) = $list.add($kind, $subject, &format_args!($($why)+)) {
-            tracing::warn!(target: $target, "{problem}");
-        }
-    };
     (field: $name:ident = $value:expr, $list:expr, $kind:expr, $subject:expr, $($why:tt)+) => {
         if let Some(problem) = $list.add($kind, $subject, &format_args!($($why)+)) {
             tracing::warn!($name = $value, "{problem}");

@@ -9,15 +9,14 @@ use crate::key::Definition;
 use crate::key::definitions::Declared;
 use crate::key::overrides::Overrides;
 
-/// The high half of the words that carry definitions. Earlier releases search all words as sorted terms.
-/// These come after every term, so that search still works.
+/// The high half of the words that carry definitions. They sort after every term.
 const OF_DEFINITION: u64 = 0xFFFF_FFFF << 32;
 
 /// What another process says about the making of a value.
 pub(super) struct Identity {
-    /// `None` before 0.1.15.
+    /// `None` in a record from before 0.1.15, or if a custom transport drops them.
     pub(super) terms: Option<Terms>,
-    /// The definition of the function itself comes first. An owner before 0.1.18 sends none.
+    /// The definition of the function itself comes first.
     pub(super) definitions: Vec<Definition>,
 }
 
@@ -62,7 +61,7 @@ impl Identity {
         }
     }
 
-    /// Reads what an owner of any release has sent.
+    /// Reads what an owner has sent.
     pub(super) fn read(bytes: &[u8]) -> Self {
         let words: Vec<_> = bytes.as_chunks().0.iter().copied().map(u64::from_le_bytes).collect();
         let at_end = words.iter().rev().take_while(|word| **word >= OF_DEFINITION).count();

@@ -5,9 +5,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::FutureExt as _;
+use hydracache::bus::{CacheInvalidation, InMemoryInvalidationBus};
 use hydracache::prelude::*;
 use hydracache::testing::ManualClock;
-use hydracache::{CacheInvalidation, CommitList, InMemoryInvalidationBus};
+use hydracache::writes::CommitList;
 use tokio::sync::Semaphore;
 
 use crate::support::{isolated, runtime_over};

@@ -3,7 +3,9 @@
 
 use std::sync::Arc;
 
-use hydracache::{CacheOptions, ErrorKind, Eviction, HydraCache, Registry, Runtime, cached};
+use hydracache::registry::Registry;
+use hydracache::store::Eviction;
+use hydracache::{CacheOptions, ErrorKind, HydraCache, Runtime, cached};
 
 use crate::support::{isolated, isolated_sync};
 

@@ -5,7 +5,9 @@ use std::panic::AssertUnwindSafe;
 use std::pin::pin;
 
 use futures_util::{FutureExt, poll};
-use hydracache::{AtCommit, CommitList, Registry, cached, cached_impl, invalidates};
+use hydracache::registry::Registry;
+use hydracache::writes::{AtCommit, CommitList};
+use hydracache::{cached, cached_impl, invalidates};
 
 use crate::support::{isolated, isolated_sync};
 

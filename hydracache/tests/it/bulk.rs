@@ -3,7 +3,8 @@
 use std::collections::{BTreeMap, HashMap};
 
 use futures_util::{FutureExt, poll};
-use hydracache::{MAX_KEY_BYTES, Runtime, cached, cached_impl};
+use hydracache::key::MAX_KEY_BYTES;
+use hydracache::{Runtime, cached, cached_impl};
 
 use crate::support::{Desk, Down, isolated, isolated_sync};
 

@@ -40,7 +40,7 @@ fn case_variants_have_their_own_values_and_are_invalidated_together() {
     }
 }
 
-#[cached(key = hydracache::CacheKeyBuilder::new().entity("account", IgnoreCase(name)).build())]
+#[cached(key = hydracache::key::CacheKeyBuilder::new().entity("account", IgnoreCase(name)).build())]
 fn with_built_key(name: &str) -> String {
     name.to_owned()
 }

@@ -2,8 +2,9 @@
 
 use std::time::Duration;
 
+use hydracache::settings::HydraCacheConfig;
 use hydracache::testing::ManualClock;
-use hydracache::{HydraCache, HydraCacheConfig, Runtime, RuntimeBuilder};
+use hydracache::{HydraCache, Runtime, RuntimeBuilder};
 use serde_json::{Value, json};
 
 #[hydracache::cached(name = "config.rate", ttl = "10s", stale_on_error = "1m")]
@@ -178,7 +179,7 @@ fn later_settings_replace_earlier_ones() {
 async fn a_cache_in_a_cluster_takes_its_settings() {
     let capacity = |entries: &str| json!({"caches": {"default": {"max_capacity": entries}}});
     let joined = async |entries| {
-        let cluster = hydracache::InMemoryCluster::new("shop").into();
+        let cluster = hydracache::cluster::InMemoryCluster::new("shop").into();
         let member = HydraCache::member().shared_cluster(cluster).node_id("a");
         configured(capacity(entries)).cluster_cache(member).await.unwrap()
     };

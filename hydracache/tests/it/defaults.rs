@@ -2,8 +2,9 @@
 
 use std::time::Duration;
 
+use hydracache::registry::Registry;
 use hydracache::testing::ManualClock;
-use hydracache::{HydraCache, Registry, Runtime};
+use hydracache::{HydraCache, Runtime};
 
 use crate::support::{isolated_sync, runtime_over};
 

@@ -5,12 +5,14 @@ use std::sync::atomic::{AtomicUsize, Ordering::SeqCst};
 use std::thread::{self, ThreadId};
 use std::time::Duration;
 
+use hydracache::bus::{
+    CacheInvalidation, CacheInvalidationBus, CacheInvalidationMessage, CacheInvalidationReceiver,
+    InMemoryInvalidationBus,
+};
 use hydracache::prelude::*;
 use hydracache::testing::InMemoryTier;
-use hydracache::{
-    CacheInvalidation, CacheInvalidationBus, CacheInvalidationMessage, CacheInvalidationReceiver, CommitList,
-    Error, ErrorKind, InMemoryInvalidationBus,
-};
+use hydracache::writes::CommitList;
+use hydracache::{Error, ErrorKind};
 use tokio::sync::Semaphore;
 
 use crate::support::runtime_over;

@@ -1,8 +1,8 @@
 //! Entities: keys and tags derived from a type and its id.
 
+use hydracache::registry::Registry;
 use hydracache::{
-    CacheEntity, CacheOptions, HydraCache, HydraCacheEntity, KeySegment, Registry, Runtime, cached,
-    invalidates,
+    CacheEntity, CacheOptions, HydraCache, HydraCacheEntity, KeySegment, Runtime, cached, invalidates,
 };
 use serde::{Deserialize, Serialize};
 

@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
-use hydracache::CacheEventKind::{
+use hydracache::bus::InMemoryInvalidationBus;
+use hydracache::event::CacheEventKind::{
     Hit, LoadFailed, LoadStarted, LoadSucceeded, Miss, NamespaceInvalidated, Removed, Stored, TagInvalidated,
 };
-use hydracache::{
-    CacheEvent, CacheEventKind, CacheEventOrigin, CacheEvents, HydraCache, InMemoryInvalidationBus, cached,
-};
+use hydracache::event::{CacheEvent, CacheEventKind, CacheEventOrigin, CacheEvents};
+use hydracache::{HydraCache, cached};
 
 use crate::support::runtime_over;
 

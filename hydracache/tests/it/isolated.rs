@@ -38,7 +38,7 @@ mod tower {
     use std::pin::Pin;
     use std::task::{Context, Poll};
 
-    use hydracache::ScopeLayer;
+    use hydracache::settings::ScopeLayer;
     use tower_layer::Layer;
     use tower_service::Service;
 

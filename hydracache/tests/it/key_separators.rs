@@ -61,7 +61,7 @@ fn numbers_without_a_separator_get_a_colon() {
     assert_eq!(day_of_year::key(1, 11).as_str(), "separators.day@0:1:11");
 }
 
-/// Stored values and replicas of earlier releases have these keys.
+/// Stored values have these keys.
 #[test]
 fn keys_that_were_unambiguous_keep_their_text() {
     #[cached(name = "separators.thumbnail", key = "{name}_{width}x{height}.png")]

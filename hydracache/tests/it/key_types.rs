@@ -9,7 +9,8 @@ use std::ops::Bound;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
-use hydracache::{CacheKeyBuilder, IgnoreCase, KeySegment, Tag, cached, invalidates};
+use hydracache::key::CacheKeyBuilder;
+use hydracache::{IgnoreCase, KeySegment, Tag, cached, invalidates};
 
 use crate::support::isolated_sync;
 

@@ -6,9 +6,10 @@ use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering::SeqCst;
 use std::time::{Duration, Instant};
 
+use hydracache::audit::Audit;
 use hydracache::testing::{InMemoryTier, ManualClock};
 use hydracache::{
-    Audit, CacheOptions, HydraCache, LocalBuilder, Runtime, cached, cached_impl, choose_source, invalidates,
+    CacheOptions, HydraCache, LocalBuilder, Runtime, cached, cached_impl, choose_source, invalidates,
 };
 
 const SECOND: Duration = Duration::from_secs(1);
@@ -214,8 +215,9 @@ async fn a_fill_is_provisional_and_a_senseless_lag_is_refused() {
 #[test]
 fn a_senseless_setting_is_refused() {
     let with_lag = |lag: &str| {
-        let config =
-            hydracache::HydraCacheConfig::from_toml(&format!("functions.\"lag.side\".lag = {lag:?}"));
+        let config = hydracache::settings::HydraCacheConfig::from_toml(&format!(
+            "functions.\"lag.side\".lag = {lag:?}"
+        ));
         Runtime::builder().named("side", HydraCache::local()).config(config).build()
     };
     assert!(with_lag("2d").unwrap_err().to_string().contains("use a `ttl`"));

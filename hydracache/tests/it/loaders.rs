@@ -4,7 +4,8 @@ use std::fmt;
 use std::sync::Arc;
 
 use futures_util::{FutureExt, poll};
-use hydracache::{Error, ErrorKind, HydraCache, Registry, Runtime, cached, cached_impl};
+use hydracache::registry::Registry;
+use hydracache::{Error, ErrorKind, HydraCache, Runtime, cached, cached_impl};
 
 use crate::support::{Desk, Down};
 

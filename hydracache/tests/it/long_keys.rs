@@ -1,7 +1,7 @@
 //! Annotated functions with long arguments and many tags.
 
+use hydracache::key::{MAX_KEY_BYTES, MAX_TAGS};
 use hydracache::prelude::*;
-use hydracache::{MAX_KEY_BYTES, MAX_TAGS};
 
 use crate::support::isolated_sync;
 

@@ -1,7 +1,8 @@
 //! Many keys at once: `warm` and `load_each`, a call for each key, with bounded concurrency.
 
 use futures_util::poll;
-use hydracache::{cached, load_each, load_each_infallible, warm};
+use hydracache::bulk::load_each_infallible;
+use hydracache::{cached, load_each, warm};
 
 use crate::support::{Desk, Down, isolated};
 

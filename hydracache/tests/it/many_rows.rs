@@ -1,7 +1,9 @@
 //! Writes of many rows: computed lists of tags, and loops in `#[invalidates]`.
 
 use futures_util::FutureExt;
-use hydracache::{CommitList, Registry, Tag, cached, cached_impl, invalidates};
+use hydracache::registry::Registry;
+use hydracache::writes::CommitList;
+use hydracache::{Tag, cached, cached_impl, invalidates};
 
 use crate::support::{Down, isolated, isolated_sync};
 

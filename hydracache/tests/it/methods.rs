@@ -8,8 +8,9 @@ use std::time::Duration;
 use async_trait::async_trait;
 use futures_util::future::join_all;
 use futures_util::poll;
+use hydracache::registry::Registry;
 use hydracache::testing::ManualClock;
-use hydracache::{HydraCache, Registry, Source, cached_impl, invalidates};
+use hydracache::{HydraCache, Source, cached_impl, invalidates};
 
 use crate::support::{Desk, Down, isolated, isolated_sync, runtime_over, settle};
 

@@ -1,7 +1,8 @@
 //! A key that is one number has no text in the cache. It is still the same key as its text.
 
+use hydracache::CacheOptions;
 use hydracache::prelude::*;
-use hydracache::{CacheOptions, Eviction};
+use hydracache::store::Eviction;
 
 use crate::support::{isolated_sync, runtime_over};
 

@@ -1,11 +1,10 @@
-//! Calls as programs written for earlier releases make them.
+//! Whole programs with the manual API.
 
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
-use hydracache::{
-    CacheKeyBuilder, CacheOptions, CacheResult, HydraCache, TagSet, cacheable, cacheable_infallible,
-};
+use hydracache::key::{CacheKeyBuilder, TagSet};
+use hydracache::{CacheOptions, CacheResult, HydraCache, cacheable, cacheable_infallible};
 use serde::{Deserialize, Serialize};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -1,14 +1,15 @@
-//! Clusters within one process, as programs written for earlier releases use them.
+//! Clusters within one process, in whole programs with the manual API.
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use hydracache::{
-    CacheEventOrigin, CacheOptions, CacheResult, ClusterCandidate, ClusterControlPlane, ClusterDiscovery,
-    ClusterGeneration, ClusterPeerFetch, ClusterPeerFetchRequest, HydraCache, InMemoryCluster,
-    InMemoryClusterDiscovery, InMemoryPeerFetch,
+use hydracache::cluster::{
+    ClusterCandidate, ClusterControlPlane, ClusterDiscovery, ClusterGeneration, ClusterPeerFetch,
+    ClusterPeerFetchRequest, InMemoryCluster, InMemoryClusterDiscovery, InMemoryPeerFetch,
 };
+use hydracache::event::CacheEventOrigin;
+use hydracache::{CacheOptions, CacheResult, HydraCache};
 
 #[tokio::test]
 async fn a_member_and_a_client_join_through_any_control_plane() -> CacheResult<()> {

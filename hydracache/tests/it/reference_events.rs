@@ -1,14 +1,15 @@
-//! Calls about events and the invalidation bus, as programs written for earlier releases make them.
+//! Events and the invalidation bus, in whole programs with the manual API.
 
 use std::sync::{Arc, mpsc};
 use std::time::Duration;
 
 use async_trait::async_trait;
-use hydracache::{
-    CacheEventKind, CacheEventOrigin, CacheInvalidationBus, CacheInvalidationMessage,
-    CacheInvalidationReceive, CacheInvalidationReceiver, CacheOptions, CacheResult, HydraCache,
+use hydracache::bus::{
+    CacheInvalidationBus, CacheInvalidationMessage, CacheInvalidationReceive, CacheInvalidationReceiver,
     InMemoryFramedInvalidationBus, InMemoryInvalidationBus,
 };
+use hydracache::event::{CacheEventKind, CacheEventOrigin};
+use hydracache::{CacheOptions, CacheResult, HydraCache};
 
 #[tokio::test]
 async fn a_subscription_to_a_tag_receives_the_put_and_the_invalidation() -> CacheResult<()> {

@@ -1,6 +1,7 @@
 //! User-defined types in keys, with `#[derive(KeySegment)]`.
 
-use hydracache::{CacheKeyBuilder, KeySegment};
+use hydracache::KeySegment;
+use hydracache::key::CacheKeyBuilder;
 
 fn key(value: impl KeySegment) -> String {
     CacheKeyBuilder::new().segment(value).build_string()

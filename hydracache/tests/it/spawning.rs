@@ -3,8 +3,9 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering::SeqCst};
 
+use hydracache::nested::{tracked, tracked_sync};
 use hydracache::prelude::*;
-use hydracache::{spawn, spawn_blocking, tracked, tracked_sync};
+use hydracache::{spawn, spawn_blocking};
 use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
 

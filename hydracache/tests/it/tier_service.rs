@@ -5,7 +5,8 @@ use std::sync::LazyLock;
 use std::sync::atomic::{AtomicU32, Ordering};
 
 use hydracache::testing::InMemoryTier;
-use hydracache::{CacheOptions, HydraCache, ServiceTier, TierRequest, TierResponse, tier_suite};
+use hydracache::tier::{ServiceTier, TierRequest, TierResponse, tier_suite};
+use hydracache::{CacheOptions, HydraCache};
 use tower::service_fn;
 use tower::util::MapRequestLayer;
 

@@ -3,8 +3,10 @@
 use std::marker::PhantomData;
 use std::sync::Arc;
 
-use hydracache::bus::{CacheInvalidation, CacheInvalidationBus, CacheInvalidationReceive};
-use hydracache::{HydraCache, InMemoryInvalidationBus, KeySegment, Runtime, cache_put, cached, invalidates};
+use hydracache::bus::{
+    CacheInvalidation, CacheInvalidationBus, CacheInvalidationReceive, InMemoryInvalidationBus,
+};
+use hydracache::{HydraCache, KeySegment, Runtime, cache_put, cached, invalidates};
 
 use crate::support::{isolated_sync, runtime_over};
 
@@ -105,7 +107,7 @@ async fn strings_share_their_entry_if_the_function_cannot_tell_them_apart() {
     );
 }
 
-/// Earlier releases have the key `table@0:7` for all types.
+/// Stored records can have the key `table@0:7` for all types.
 #[tokio::test]
 async fn invalidations_cross_between_keys_with_and_without_types() {
     let bus = Arc::new(InMemoryInvalidationBus::default());

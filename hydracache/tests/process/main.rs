@@ -14,8 +14,8 @@ use std::{env, fs, panic, thread};
 
 use axum::body::Body;
 use axum::http::Request;
-use hydracache::InMemoryInvalidationBus;
 use hydracache::actuator::HydraCacheActuator;
+use hydracache::bus::InMemoryInvalidationBus;
 use hydracache::prelude::*;
 use hydracache::testing::{FaultyBus, ManualClock};
 use test_tools::log;
@@ -124,11 +124,11 @@ fn timers_and_sweeps_continue_after_a_fork() {
 #[test]
 fn the_children_of_a_fork_get_different_markers() {
     in_own_process("the_children_of_a_fork_get_different_markers", &[], || {
-        hydracache::Marker::random();
+        hydracache::tier::Marker::random();
         let markers = [(); 2].map(|()| {
             let (mut from_child, mut to_parent) = std::io::pipe().unwrap();
             let fork::Fork::Parent(child) = fork::fork().unwrap() else {
-                to_parent.write_all(hydracache::Marker::random().as_bytes()).unwrap();
+                to_parent.write_all(hydracache::tier::Marker::random().as_bytes()).unwrap();
                 process::exit(0);
             };
             let mut marker = [0; 16];

@@ -4,7 +4,8 @@
 
 use std::time::Duration;
 
-use hydracache::{CacheOptions, HydraCache, TagSet, cacheable, cacheable_infallible};
+use hydracache::key::TagSet;
+use hydracache::{CacheOptions, HydraCache, cacheable, cacheable_infallible};
 
 #[derive(Debug)]
 struct Failure;

@@ -7,7 +7,8 @@ use std::num::{NonZeroU8, NonZeroU64};
 use std::rc::Rc;
 use std::sync::Arc;
 
-use hydracache::{KeySegment, SegmentWriter, cached};
+use hydracache::key::SegmentWriter;
+use hydracache::{KeySegment, cached};
 
 #[derive(Clone, Copy)]
 struct Id(NonZeroU64);

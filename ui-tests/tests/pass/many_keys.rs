@@ -3,7 +3,8 @@
 use std::io;
 use std::sync::Arc;
 
-use hydracache::{cached, cached_impl, load_each, load_each_infallible, warm};
+use hydracache::bulk::load_each_infallible;
+use hydracache::{cached, cached_impl, load_each, warm};
 
 struct Db;
 

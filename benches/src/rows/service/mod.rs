@@ -4,7 +4,8 @@
 mod caches;
 mod replay;
 
-use hydracache::{Eviction, HydraCache};
+use hydracache::HydraCache;
+use hydracache::store::Eviction;
 use hydracache_cluster::HydraCluster;
 
 use self::caches::CAPACITY;

@@ -189,8 +189,7 @@ impl<'a> Prover<'a> {
 /// Whether the method passes a model on as it is.
 fn keeps_model(method: &str) -> bool {
     match Adapter::named(method) {
-        // Following `wrap_err` would give other tags than earlier releases have written.
-        Some(adapter) => adapter != Adapter::Iterates && method != "wrap_err",
+        Some(adapter) => adapter != Adapter::Iterates,
         None => matches!(method, "into" | "into_active_model"),
     }
 }

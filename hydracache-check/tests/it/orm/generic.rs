@@ -51,7 +51,7 @@ fn a_caller_with_an_unknown_table_is_a_doubt_under_its_own_name() {
         assert_contains(&failures(only_new_writes(&project)), "`f` writes through `discard");
         assert_eq!(failures(only_new_writes(&project).allow_write("f", "why")), "");
 
-        // Earlier versions have advised an exception for the helper.
+        // An exception for the helper works too.
         assert_eq!(failures(allowing_helper(&project)), "");
         assert_contains(&listed(allowing_helper(&project), "not_understood"), "f (it gives `discard");
     }

@@ -5,7 +5,7 @@
 //! publisher can tell the two apart.
 //!
 //! Stamps contain durations, so the clocks of the processes need not agree. They travel outside the frame,
-//! where earlier releases ignore them.
+//! because the frame is a stored format.
 
 use std::collections::HashMap;
 use std::fmt;

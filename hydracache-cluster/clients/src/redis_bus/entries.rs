@@ -17,8 +17,7 @@ pub(super) type Answer = (Value, u128);
 /// Ids with their only field and its value, which is the frame.
 pub(super) type RawEntries = Vec<(String, (String, Vec<u8>))>;
 
-/// The name of the field, which contains the stamp. Earlier releases ignore the name, but could not read an
-/// entry with a second field.
+/// The name of the field, which contains the stamp. An entry of the stream has exactly one field.
 pub(super) fn field(stamp: Option<Stamp>) -> String {
     match stamp {
         Some(stamp) => format!("m {stamp}"),

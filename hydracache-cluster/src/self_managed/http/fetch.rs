@@ -2,7 +2,7 @@
 
 use async_trait::async_trait;
 use hydracache_runtime::{
-    CacheError, CacheResult, ClusterPeerFetch, ClusterPeerFetchRequest, ClusterPeerFetchResponse,
+    CacheResult, ClusterPeerFetch, ClusterPeerFetchRequest, ClusterPeerFetchResponse, Error as CacheError,
 };
 
 use super::access::{HttpTransportAuth, HttpWireCompatibility};

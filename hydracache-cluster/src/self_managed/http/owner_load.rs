@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use hydracache_runtime::{CacheError, CacheOptions, CacheResult, PeerFunctions, Registry, Runtime};
+use hydracache_runtime::{CacheOptions, CacheResult, Error as CacheError, PeerFunctions, Registry, Runtime};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 

@@ -132,23 +132,6 @@ async fn two_nodes_that_each_lack_more_than_a_datagram_get_all_values() {
     }
 }
 
-#[tokio::test(start_paused = true)]
-async fn an_earlier_release_sends_live_values_although_those_of_dead_nodes_fill_a_datagram() {
-    let plain = Network { is_plain: true, ..Network::new(FORGET_AFTER) };
-    let old = plain.start("old".to_owned(), SEED, vec![("role".to_owned(), "seed".to_owned())]).await;
-    let dead = plain.start("dead".to_owned(), 2, large_values()).await;
-    sleep(Duration::from_secs(2)).await;
-    assert_eq!(values_of(&dead, &old).await, VALUES);
-    dead.shutdown().await.unwrap();
-    sleep(Duration::from_secs(5)).await;
-
-    let new = Network { is_plain: false, ..plain }.start("new".to_owned(), 3, Vec::new()).await;
-    sleep(Duration::from_secs(2)).await;
-    old.with_chitchat(|old| old.self_node_state().set("leaves", "true")).await;
-    sleep(Duration::from_secs(1)).await;
-    assert_eq!(values_of(&old, &new).await, 2);
-}
-
 /// Keeps its thread busy for this long with each message, and receives none.
 struct SlowSocket(Duration);
 

@@ -7,8 +7,7 @@
 //! `catch_up` flushes at each call while Redis is down, and a replica's own write can end a loop of flushes.
 //! So in each round one replica, the bystander, does neither. Its flushes are limited.
 //!
-//! `HYDRACACHE_BUS_FAULTS` is the number of rounds on each server. `HYDRACACHE_EARLIER_REPLICA` is the
-//! program of an earlier release for one of the three; `cargo xtask upgrade --bus` sets it.
+//! `HYDRACACHE_BUS_FAULTS` is the number of rounds on each server.
 
 mod checker;
 mod faults;
@@ -74,7 +73,6 @@ impl Race {
         let before = self.replicas.each_ref().map(Replica::counts);
         self.run_traffic(fault, roles);
         let after = self.replicas.each_ref().map(Replica::counts);
-        // A reader of an earlier release would stay there.
         self.servers.stop_former_primary();
         self.check_all();
 
@@ -84,14 +82,13 @@ impl Race {
         }
         let has_hits = |(before, after): (&Counts, &Counts)| after.hits > before.hits;
         assert!(before.iter().zip(&after).all(has_hits), "a replica does not cache, so it cannot be stale");
-        (0..3).filter(|at| self.replicas[*at].is_current()).map(flushes).max().unwrap()
+        (0..3).map(flushes).max().unwrap()
     }
 
     fn draw_roles(&mut self) -> Roles {
         loop {
             let [bystander, victim] = [(); 2].map(|()| self.random.pick(&[0, 1, 2]));
-            // An earlier release may flush in a loop.
-            if bystander != victim && self.replicas[bystander].is_current() {
+            if bystander != victim {
                 return Roles { bystander, victim, writer: 3 - bystander - victim };
             }
         }
@@ -121,12 +118,8 @@ impl Race {
             writes.wait_for_more(self.random.pick(&[0, WRITES]));
         }
         let resume = || paused.iter().for_each(|at| self.replicas[*at].resume());
-        if self.replicas[victim].is_current() {
-            // This `catch_up` begins before the reader of the victim has noticed the fault.
-            self.checker.check_and(&mut waiting_client, resume).expect("the replica answers");
-        } else {
-            resume();
-        }
+        // This `catch_up` begins before the reader of the victim has noticed the fault.
+        self.checker.check_and(&mut waiting_client, resume).expect("the replica answers");
         match fault {
             Fault::RefusedWrites => self.servers.accept_writes_once_probed(),
             Fault::PlannedFailover => self.wait_for_new_primary(before),
@@ -150,8 +143,7 @@ impl Race {
 
     /// A reader flushes when it finds the new primary. Its next messages come from there.
     fn wait_for_new_primary(&self, before: [Counts; 3]) {
-        for (replica, before) in self.replicas.iter().zip(before).filter(|(replica, _)| replica.is_current())
-        {
+        for (replica, before) in self.replicas.iter().zip(before) {
             until_blocking("a reader leaves the former primary", || {
                 replica.counts().flushes > before.flushes
             });
@@ -164,12 +156,7 @@ impl Race {
     fn check_all(&self) {
         for replica in &self.replicas {
             let mut client = replica.connect();
-            if replica.is_current() {
-                self.checker.check(&mut client).expect("the replica answers");
-            } else {
-                let is_fresh = || self.checker.is_fresh(&mut client).expect("the replica answers");
-                until_blocking("the replica of the earlier release returns no stale row", is_fresh);
-            }
+            self.checker.check(&mut client).expect("the replica answers");
         }
     }
 
@@ -209,10 +196,8 @@ fn replica_process() {
 fn no_read_is_stale_after_catch_up_and_no_replica_flushes_in_a_loop() {
     let rounds = env::var("HYDRACACHE_BUS_FAULTS")
         .map_or(USUAL_ROUNDS, |rounds| rounds.parse().expect("`HYDRACACHE_BUS_FAULTS` must be a number"));
-    let earlier = env::var_os("HYDRACACHE_EARLIER_REPLICA");
-    let first = earlier.map_or(Program::Current, |path| Program::Earlier(path.into()));
     on_both_servers(|| {
-        let Some(mut race) = Race::start([first.clone(), Program::Current, Program::Current]) else { return };
+        let Some(mut race) = Race::start([const { Program::Right }; 3]) else { return };
         let mut most_flushes = 0;
         for (number, fault) in faults(rounds).enumerate() {
             let began = Instant::now();

@@ -2,7 +2,7 @@
 
 use std::io::{BufRead as _, BufReader, ErrorKind, Write as _};
 use std::net::TcpStream;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
@@ -16,17 +16,12 @@ const HUNG: Duration = Duration::from_secs(120);
 
 #[derive(Clone)]
 pub(super) enum Program {
-    Current,
+    Right,
     WithBug(&'static str),
-    /// [`service`] in an earlier release, which may lack `catch_up`.
-    Earlier(PathBuf),
 }
 
 impl Program {
     fn command(&self) -> Command {
-        if let Self::Earlier(path) = self {
-            return Command::new(path);
-        }
         let mut command = Command::new(std::env::current_exe().unwrap());
         command.args(["--exact", "bus_race::replica_process", "--nocapture"]);
         if let Self::WithBug(name) = self {
@@ -60,10 +55,6 @@ impl Replica {
         let mut lines = BufReader::new(process.stdout.as_mut().unwrap()).lines();
         let address = lines.find_map(|line| Some(line.unwrap().split_once(service::LISTENS)?.1.to_owned()));
         Self { program, process, address: address.expect("the replica starts") }
-    }
-
-    pub(super) fn is_current(&self) -> bool {
-        !matches!(self.program, Program::Earlier(_))
     }
 
     pub(super) fn connect(&self) -> Client {

@@ -1,7 +1,4 @@
 //! The program of a replica: cached reads of the lengths of files, behind a socket.
-//!
-//! `cargo xtask upgrade --bus` compiles this file alone with an earlier release, so it uses nothing of the
-//! tests.
 
 use std::io::{self, BufRead as _, BufReader, Write as _};
 use std::net::{Ipv4Addr, TcpListener, TcpStream};

@@ -53,17 +53,13 @@ impl Traffic {
 
     /// Adds a client that reads, and one that reads and writes. So calls of `catch_up` overlap.
     pub(super) fn add_reader_and_writer(&mut self, replica: &Replica, seed: u64) -> Writes {
-        let is_current = replica.is_current();
-        let read = move |shared: &Shared, client: &mut Client| {
-            if is_current { shared.checker.check(client) } else { shared.checker.is_fresh(client).map(drop) }
-        };
-        self.add(replica, read);
+        self.add(replica, |shared, client| shared.checker.check(client));
 
         let writes = Arc::new(AtomicU64::new(0));
         let counted = Arc::clone(&writes);
         let mut random = Random::new(seed);
         self.add(replica, move |shared, client| {
-            read(shared, client)?;
+            shared.checker.check(client)?;
             let is_confirmed = shared.checker.write(client, shared.written_rows.load(SeqCst), &mut random)?;
             counted.fetch_add(is_confirmed.into(), SeqCst);
             Some(())

@@ -40,12 +40,6 @@ pub struct FollowerStatus {
     /// What needs attention in PostgreSQL, and the fix: a table lacks its triggers, any role may use their
     /// function, or a change feed polls instead of waiting for notifications. Only the first loses changes.
     pub limitation: Option<&'static str>,
-    /// The former name of [`unknown`](Self::unknown).
-    #[deprecated(note = "use `unknown`")]
-    pub foreign: u64,
-    /// The former name of [`lagged`](Self::lagged).
-    #[deprecated(note = "use `lagged`")]
-    pub distrusted: u64,
 }
 
 /// The state that the follower's task shares with its handle.
@@ -89,6 +83,11 @@ pub struct FollowerHandle {
     is_stopping: bool,
 }
 
+// A handle contains caches, which have neither trait. It only invalidates them, which is right after a panic
+// too.
+impl std::panic::UnwindSafe for FollowerHandle {}
+impl std::panic::RefUnwindSafe for FollowerHandle {}
+
 impl FollowerHandle {
     pub(super) fn new(
         shared: Arc<Shared>,
@@ -101,9 +100,7 @@ impl FollowerHandle {
 
     /// What the follower has done so far.
     pub fn status(&self) -> FollowerStatus {
-        let status = self.shared.update(|status| status.clone());
-        #[allow(deprecated, reason = "the former names have the same values")]
-        FollowerStatus { foreign: status.unknown, distrusted: status.lagged, ..status }
+        self.shared.update(|status| status.clone())
     }
 
     /// Waits until all transactions that were committed before this call are applied. Useful in tests.

@@ -5,7 +5,7 @@
 
 use super::page::Cursor;
 use crate::outbox::Dialect;
-use crate::outbox::statement::{Statement, ids_of_format_1_below};
+use crate::outbox::statement::Statement;
 
 /// The maximum number of rows that one statement returns.
 pub(super) const PAGE: usize = 1000;
@@ -102,7 +102,7 @@ fn mysql(cursor: &Cursor<'_>, server: bool) -> Statement {
     let server = if server { "concat_ws(':', @@hostname, @@port, @@server_id)" } else { "null" };
     let sql = format!(
         "select coalesce(?, cast(head.position as char)), trimmed, epoch, {server}, \
-         (trimmed > head.position or exists (select 1 from hydracache_outbox where id > ? or id < ?)), \
+         (trimmed > head.position or exists (select 1 from hydracache_outbox where id > ?)), \
          (select cast(created_at as char) from hydracache_outbox_log where position = ?), null, \
          log.position, kind, cache, name, collection, origin, log.position, cast(created_at as char) \
          from hydracache_outbox_head head left join (\
@@ -111,15 +111,7 @@ fn mysql(cursor: &Cursor<'_>, server: bool) -> Statement {
          on log.position <= coalesce(cast(? as signed), head.position) where one = 1 order by log.position"
     );
     let Cursor { from, to, last, after, floor, .. } = *cursor;
-    let values = [
-        to.into(),
-        floor.into(),
-        ids_of_format_1_below(floor).into(),
-        last.0.into(),
-        from.into(),
-        after.0.into(),
-        limit().into(),
-        to.into(),
-    ];
+    let values =
+        [to.into(), floor.into(), last.0.into(), from.into(), after.0.into(), limit().into(), to.into()];
     Statement::new(sql, values)
 }

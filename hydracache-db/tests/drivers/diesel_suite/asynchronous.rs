@@ -9,7 +9,7 @@ use diesel::result::Error;
 use diesel_async::{
     AnsiTransactionManager, AsyncConnection, RunQueryDsl, SimpleAsyncConnection, TransactionManager,
 };
-use hydracache_db::diesel::{DbError, DbErrorKind, DieselCache, diesel, diesel_async};
+use hydracache_db::diesel::{DbCache, DbError, DbErrorKind, diesel, diesel_async};
 use hydracache_db::outbox::Dialect;
 use hydracache_runtime::HydraCache;
 
@@ -63,17 +63,17 @@ pub(crate) async fn filled() -> Option<(Database, Conn)> {
     Some((database, connection))
 }
 
-pub(crate) fn users() -> DieselCache {
-    DieselCache::new(HydraCache::local().name("main").build(), "db")
+pub(crate) fn users() -> DbCache {
+    DbCache::new(HydraCache::local().name("main").build(), "db")
 }
 
 /// Runs a cached read of the user.
-pub(crate) async fn read(cache: &DieselCache, connection: &mut Conn) -> String {
+pub(crate) async fn read(cache: &DbCache, connection: &mut Conn) -> String {
     let query = users::table.find(42).select(users::name);
     cache.entity("user", 42).diesel_load_one(connection, query).await.unwrap()
 }
 
-pub(crate) async fn is_cached(cache: &DieselCache) -> bool {
+pub(crate) async fn is_cached(cache: &DbCache) -> bool {
     cache.cache().contains_key("db:user:42").await
 }
 

@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicU32, Ordering};
 
 use diesel::prelude::*;
 use diesel::result::{DatabaseErrorKind, Error};
-use hydracache_db::diesel::{DbError, DbErrorKind, DieselCache, diesel};
+use hydracache_db::diesel::{DbCache, DbError, DbErrorKind, diesel};
 use hydracache_db::outbox::Dialect;
 use hydracache_runtime::HydraCache;
 
@@ -52,15 +52,15 @@ fn filled() -> Option<(Database, Conn)> {
     Some((database, connection))
 }
 
-pub(crate) fn users() -> DieselCache {
-    DieselCache::new(HydraCache::local().name("main").build(), "db")
+pub(crate) fn users() -> DbCache {
+    DbCache::new(HydraCache::local().name("main").build(), "db")
 }
 
-pub(crate) async fn cached(cache: &DieselCache) {
+pub(crate) async fn cached(cache: &DbCache) {
     cache.entity("user", 42).diesel_one(|| Ok::<_, Error>("Ada".to_owned())).await.unwrap();
 }
 
-pub(crate) async fn is_cached(cache: &DieselCache) -> bool {
+pub(crate) async fn is_cached(cache: &DbCache) -> bool {
     cache.cache().contains_key("db:user:42").await
 }
 

@@ -17,7 +17,7 @@ fn untagged() -> u32 {
 }
 
 #[invalidates(tags = ["prices"], at = commit(tx))]
-fn raise_prices(tx: &impl hydracache::AtCommit) {}
+fn raise_prices(tx: &impl hydracache::writes::AtCommit) {}
 
 fn functions(db: &DbCache) -> Runtime {
     Runtime::builder().cache(db.cache().clone()).build().unwrap()

@@ -174,7 +174,6 @@ on_each_database!(tables_of_format_1 => {
         no_row_is_lost_while_programs_migrate_and_old_ones_write,
         an_interrupted_upgrade_is_completed,
         the_statements_for_migration_tools_upgrade_too,
-        old_and_new_processes_invalidate_for_each_other,
         a_trim_of_either_release_is_noticed_by_the_other;
 });
 

@@ -84,7 +84,7 @@ async fn commits_with_condition<X: DriverTransaction>(tx: DbTransaction<X>) -> b
 }
 
 #[invalidates(tags = ["mooring:{result}"], at = commit(tx))]
-fn fails(tx: &impl hydracache::AtCommit) -> Result<u32, ()> {
+fn fails(tx: &impl hydracache::writes::AtCommit) -> Result<u32, ()> {
     Err(())
 }
 

@@ -95,28 +95,6 @@ pub(crate) async fn the_statements_for_migration_tools_upgrade_too<DB: Statement
     assert_eq!((relay(&pool).await, relay(&pool).await, trim(&pool).await), (2, 0, 2));
 }
 
-pub(crate) async fn old_and_new_processes_invalidate_for_each_other<DB: Statements>(pool: Pool<DB>) {
-    outbox::migrate(&pool).await.unwrap();
-    // An old process starts.
-    format_1::migrate(&pool).await;
-    let reader = process();
-    let follower = follow(following(&pool, &reader)).await;
-    cache(&reader, "other").await;
-    for round in 1..=3 {
-        let missed = format_1::missed(&pool).await;
-        cache(&reader, "a").await;
-        commit(&pool, &process(), "b").await;
-        format_1::commit(&pool, "a").await;
-        follower.caught_up().await.unwrap();
-        assert!(!is_cached(&reader, "a").await && is_cached(&reader, "other").await);
-        let rows = DB::count(&pool, "select count(*) from hydracache_outbox where not published").await;
-        assert!(
-            rows == 2 * round || format_1::missed(&pool).await != missed,
-            "an old follower learns nothing"
-        );
-    }
-}
-
 pub(crate) async fn a_trim_of_either_release_is_noticed_by_the_other<DB: Statements>(pool: Pool<DB>) {
     outbox::migrate(&pool).await.unwrap();
     let missed = format_1::missed(&pool).await;

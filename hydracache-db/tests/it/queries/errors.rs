@@ -4,7 +4,7 @@ use std::io::Error as IoError;
 use std::time::Duration;
 
 use hydracache_db::{DbCache, DbError, DbErrorKind};
-use hydracache_runtime::{CacheError, ErrorKind};
+use hydracache_runtime::{Error as CacheError, ErrorKind};
 
 use crate::queries::db;
 

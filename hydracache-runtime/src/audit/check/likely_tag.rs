@@ -2,8 +2,6 @@
 
 use std::cmp::Reverse;
 
-use crate::base::sort::sort_by_key;
-
 /// What is known about the change.
 pub(super) struct Clues {
     /// The paths of the fields that differ, such as `author.following`.
@@ -17,7 +15,7 @@ pub(super) struct Clues {
 impl Clues {
     /// Puts the likeliest tag first. Without a clue, the tags keep their order.
     pub(super) fn sort(&self, tags: &mut [&str]) {
-        sort_by_key(tags, |tag| {
+        tags.sort_by_key(|tag| {
             let (name, id) = tag.split_once(':').unwrap_or((tag, ""));
             let has_id = |target: &String| target.split_once(':').is_some_and(|(_, other)| other == id);
             let clues = [

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use crate::base::quantity::{Cause, Quantity, TOO_LARGE};
+use super::quantity::{Cause, Quantity, TOO_LARGE};
 
 const SECOND: u64 = 1_000_000_000;
 

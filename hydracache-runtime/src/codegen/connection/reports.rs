@@ -6,19 +6,14 @@ use std::panic::Location;
 use crate::functions::runtime::with_problems;
 use crate::problem::{Finding, ProblemKind, report};
 
-/// The log filters of users name this.
-const LOG_TARGET: &str = "hydracache_runtime::codegen::transaction";
-
 /// Reports the write at `place`, with the general fix of the kind.
 #[cold]
 pub(super) fn report_write(kind: ProblemKind, place: &Location<'_>, why: fmt::Arguments<'_>) {
-    with_problems(
-        |all| report!(target: LOG_TARGET, all, kind, &place.to_string(), "the write at {place} {why}"),
-    );
+    with_problems(|all| report!(all, kind, &place.to_string(), "the write at {place} {why}"));
 }
 
 /// Reports a case that has its own fix.
 #[cold]
 pub(super) fn report_finding(kind: ProblemKind, subject: &str, finding: &Finding) {
-    with_problems(|all| report!(target: LOG_TARGET, all, kind, subject, finding = finding));
+    with_problems(|all| report!(all, kind, subject, finding = finding));
 }

@@ -14,7 +14,7 @@ use crate::functions::registry::loader::{decode_first, loaders, no_rest};
 use crate::functions::runtime::Runtime;
 
 /// Stands before arguments in MessagePack, each of which has its length. The run of `0xff` is too long for
-/// any number or length of postcard, so an owner of an earlier release refuses the call.
+/// any number or length of postcard, so the two forms cannot be confused.
 const FALLBACK: [u8; 24] =
     *b"\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xffHCMP";
 

@@ -17,9 +17,6 @@ use crate::functions::runtime::Runtime;
 use crate::invalidation::receipt::WriteReceipt;
 use crate::key::tag::Tag;
 
-/// The log filters of users name this.
-const LOG_TARGET: &str = "hydracache_runtime::codegen::write";
-
 /// The invalidation of a tag: in the given cache, else in every cache of the runtime. That takes constant
 /// time for each, and no cache with functions that have such a tag is missed.
 pub fn pending_tag(choice: CacheChoice, cache: Option<&HydraCache>, tag: &Tag) -> PendingInvalidation {
@@ -183,7 +180,7 @@ impl Drop for Guard {
         }
         // The body may be unwinding, and a second panic would abort the process.
         if catch_unwind(AssertUnwindSafe(|| self.give_up(InDoubtWrite::of_drop()).fire())).is_err() {
-            tracing::error!(target: LOG_TARGET, "the invalidation after a write panicked");
+            tracing::error!("the invalidation after a write panicked");
         }
     }
 }

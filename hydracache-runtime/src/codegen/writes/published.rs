@@ -8,9 +8,6 @@ use crate::engine::context::frame;
 use crate::invalidation::NotConfirmed;
 use crate::invalidation::receipt::WriteReceipt;
 
-/// The log filters of users name this.
-const LOG_TARGET: &str = "hydracache_runtime::codegen::published";
-
 /// Invalidations that were applied in this process.
 #[derive(Debug)]
 #[must_use = "wait for it"]
@@ -51,7 +48,7 @@ impl Published {
     fn publication(self) -> WriteReceipt {
         let (local, publication) = self.0.split();
         if let Err(error) = local {
-            tracing::warn!(target: LOG_TARGET, %error, "an invalidation after a write is not complete");
+            tracing::warn!(%error, "an invalidation after a write is not complete");
         }
         publication
     }

@@ -13,9 +13,6 @@ use crate::engine::context::frame;
 use crate::engine::{Write, WrittenValue, write_with_values};
 use crate::invalidation::receipt::WriteReceipt;
 
-/// The log filters of users name this.
-const LOG_TARGET: &str = "hydracache_runtime::codegen::stack";
-
 /// What one attribute does after the body.
 pub(in crate::codegen) enum Part {
     Invalidations { all: Vec<PendingInvalidation>, place: &'static Location<'static>, _open: OpenWrite },
@@ -103,7 +100,7 @@ impl Drop for Stack {
     /// The parts of inner attributes count even if the outermost one has nothing to do.
     fn drop(&mut self) {
         if self.parts.is_some() && catch_unwind(AssertUnwindSafe(|| self.finish(None).fire())).is_err() {
-            tracing::error!(target: LOG_TARGET, "the invalidation after a write panicked");
+            tracing::error!("the invalidation after a write panicked");
         }
     }
 }

@@ -29,9 +29,6 @@ use crate::key::{KeyRef, StoreKey};
 use crate::memory::store::Displaced;
 use crate::problem::ProblemKind;
 
-/// The log filters of users name this.
-const LOG_TARGET: &str = "hydracache_runtime::engine::sweeper";
-
 /// How often the thread checks for work.
 const TICK: Duration = Duration::from_millis(200);
 
@@ -191,7 +188,7 @@ fn start() {
         run_on(event_loop);
     } else if let Err(error) = start_thread("hydracache-sweeper", run) {
         RUNS_IN.store(0, Ordering::Relaxed);
-        tracing::warn!(target: LOG_TARGET, %error, "the sweeper thread could not be started; dead entries stay until they are evicted");
+        tracing::warn!(%error, "the sweeper thread could not be started; dead entries stay until they are evicted");
     }
 }
 
@@ -219,7 +216,7 @@ fn restart_after_fork() {
         engine.switch_off();
         let why = "its bus or second tier does not survive a fork";
         if let Some(problem) = engine.problems().add(ProblemKind::Forked, "", &why) {
-            tracing::error!(target: LOG_TARGET, cache = engine.config.name, "{problem}");
+            tracing::error!(cache = engine.config.name, "{problem}");
         }
     }
 }
@@ -257,7 +254,7 @@ fn visit_all() -> bool {
         // A store or a clock of the user may panic. The thread must survive that, because it serves other
         // caches too.
         if panic::catch_unwind(AssertUnwindSafe(|| visit(engine))).is_err() {
-            tracing::error!(target: LOG_TARGET, "the removal of expired values panicked");
+            tracing::error!("the removal of expired values panicked");
         }
     }
     true

@@ -12,21 +12,20 @@
 //! Limit: a load that waits for itself through a task that is not `tracked` waits until the wait timeout, and
 //! then for its turn.
 
-use std::collections::HashSet;
+use std::collections::{BTreeMap, HashSet};
 use std::sync::Weak;
 
 use foldhash::fast::RandomState;
 
-use crate::base::sorted_map::SortedMap;
 use crate::base::sync::{Arc, Ordering, PlainMutex};
 use crate::engine::claims::claim::Claim;
 use crate::engine::context::frame::{parent, spawner};
 
-static GRAPH: PlainMutex<Graph> = PlainMutex::new(Graph { edges: SortedMap::new(), added: 0 });
+static GRAPH: PlainMutex<Graph> = PlainMutex::new(Graph { edges: BTreeMap::new(), added: 0 });
 
 struct Graph {
     /// The loaders that have joined a claim, by the id of its loader and a running number.
-    edges: SortedMap<(u64, u64), Weak<Claim>>,
+    edges: BTreeMap<(u64, u64), Weak<Claim>>,
     added: u64,
 }
 
@@ -65,7 +64,7 @@ impl Edge {
         }
         graph.added += 1;
         let key = (target.id(), graph.added);
-        graph.edges.get_or_insert(&key, || Arc::downgrade(&caller));
+        graph.edges.insert(key, Arc::downgrade(&caller));
         Ok(Some(Self { key }))
     }
 }
@@ -129,6 +128,6 @@ impl Graph {
 
     /// The loaders that have joined the claim with this id.
     fn joiners(&self, id: u64) -> impl Iterator<Item = &Weak<Claim>> {
-        self.edges.values_in((id, 0)..(id + 1, 0))
+        self.edges.range((id, 0)..(id + 1, 0)).map(|(_, joiner)| joiner)
     }
 }

@@ -1,7 +1,5 @@
 //! Compares two `Debug` strings, whatever the order of their maps and sets.
 
-use crate::base::sort::sort_by;
-
 /// Brackets that are deeper than this are plain text.
 const MAX_DEPTH: usize = 300;
 
@@ -130,7 +128,7 @@ fn list(rest: &mut &str, close: Option<char>, depth: usize) -> Vec<Item> {
     }
     items.push(item);
     if close == Some('}') {
-        sort_by(&mut items, Ord::cmp);
+        items.sort();
     }
     items
 }

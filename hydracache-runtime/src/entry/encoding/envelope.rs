@@ -3,7 +3,7 @@
 use bytes::Bytes;
 use xxhash_rust::xxh3::{Xxh3, xxh3_64};
 
-use super::codec::{CacheCodec as _, CodecError, PostcardCodec};
+use super::codec::CodecError;
 use crate::base::error::{Error, ErrorKind};
 
 const MAGIC: [u8; 2] = *b"HC";
@@ -38,11 +38,6 @@ pub(super) fn seal(
     let checksum = checksum(&out);
     out[HEADER - 8..HEADER].copy_from_slice(&checksum.to_le_bytes());
     Ok(Bytes::from(out))
-}
-
-/// Adds the header to a value in postcard, as nodes before 0.1.4 send it.
-pub(crate) fn seal_bare(value: &[u8], fingerprint: u64) -> Bytes {
-    Envelope { codec: PostcardCodec.id(), fingerprint, payload: value }.sealed()
 }
 
 /// Encoded bytes whose magic, format, length and checksum are valid.

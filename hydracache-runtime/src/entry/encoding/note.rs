@@ -1,4 +1,4 @@
-//! Bytes that a second tier stores with a value. They are in its envelope, where earlier releases skip them.
+//! Bytes that a second tier stores with a value. They are in its envelope.
 
 use bytes::Bytes;
 

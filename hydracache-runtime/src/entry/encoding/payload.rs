@@ -4,11 +4,10 @@ use super::envelope::Envelope;
 
 /// In place of a codec in the header: the payload has format 2.
 ///
-/// The header itself is that of format 1. So an earlier release accepts the envelope, and reads it as a miss.
+/// The header itself is that of format 1.
 pub(super) const WITH_SHAPE: u8 = 127;
 
-/// In place of the codec of the last encoding: its bytes are the outline. Earlier releases skip it, like any
-/// codec that they do not have.
+/// In place of the codec of the last encoding: its bytes are the outline.
 const OUTLINE: u8 = 126;
 
 /// In place of the codec of an encoding: its bytes are the note of a second tier.

@@ -7,7 +7,6 @@
 use std::sync::LazyLock;
 use std::time::Duration;
 
-use crate::base::sort::sort_by_key;
 use crate::problem::{Finding, finding};
 
 /// The defaults of one module, as `cached_defaults!` registers them.
@@ -29,7 +28,7 @@ inventory::collect!(ModuleDefaults);
 /// The defaults of all modules. Inner modules come after outer ones.
 static ALL: LazyLock<Vec<&'static ModuleDefaults>> = LazyLock::new(|| {
     let mut all: Vec<_> = inventory::iter::<ModuleDefaults>.into_iter().collect();
-    sort_by_key(&mut all, |defaults| (defaults.module.len(), defaults.module, defaults.file, defaults.line));
+    all.sort_by_key(|defaults| (defaults.module.len(), defaults.module, defaults.file, defaults.line));
     // A module that is part of both `main.rs` and `lib.rs` registers the same defaults twice.
     all.dedup_by_key(|one| (one.module, one.file, one.line, one.ttl, one.cache, one.tags));
     all

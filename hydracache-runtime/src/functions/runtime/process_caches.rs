@@ -12,16 +12,13 @@ use crate::functions::auditing;
 use crate::functions::config::HydraCacheConfig;
 use crate::functions::{memoized, submitted};
 
-/// The former path of this module, which the log filters of users name.
-const LOG_TARGET: &str = "hydracache_runtime::functions::process_caches";
-
 /// Whether the environment leaves caching on. This counts as long as no runtime is installed.
 static ENABLED_BY_ENVIRONMENT: LazyLock<bool> = LazyLock::new(|| {
     let mut problems = Vec::new();
     let is_enabled = HydraCacheConfig::from_environment().is_enabled(&mut problems);
     if !is_enabled {
         let problems: Vec<_> = problems.iter().map(ToString::to_string).collect();
-        tracing::warn!(target: LOG_TARGET, ?problems, "the environment switches all caching off");
+        tracing::warn!(?problems, "the environment switches all caching off");
     }
     is_enabled
 });

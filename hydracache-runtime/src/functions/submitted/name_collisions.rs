@@ -13,9 +13,6 @@ use crate::functions::descriptors::call_site::{CallSite, Facts};
 use crate::key::{PRIVATE_LABEL, escape_into};
 use crate::problem::{Finding, finding};
 
-/// The former path of this module, which the log filters of users name.
-const LOG_TARGET: &str = "hydracache_runtime::functions::name_collisions";
-
 /// Sets the prefix of the keys of each function. `functions` is sorted by name and version.
 ///
 /// A function that nothing tells from its namesake gets a private label, which is only a running number.
@@ -26,7 +23,6 @@ pub(super) fn set_prefixes(functions: &[&'static CallSite]) {
         let labels = shared_labels(group);
         if labels.contains(&None) {
             tracing::warn!(
-                target: LOG_TARGET,
                 "{} exists {} times, so its values stay in the memory of this process; give each function its own `name`, or \
                  declare its module only in `lib.rs` and not in `main.rs` too",
                 group[0],

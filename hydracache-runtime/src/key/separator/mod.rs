@@ -2,7 +2,7 @@
 //!
 //! A reader of the key must be able to tell where the earlier value ends. So the separator's first character
 //! is percent-encoded in that value: `"{company}-{user}"` gives `north%2Deast-sam`. A value without that
-//! character keeps its text, which stored values and earlier releases rely on.
+//! character keeps its text, which stored values rely on.
 //!
 //! The escapes and marks of `segment.rs` stay as they are, even if they contain the character. A reader skips
 //! each of them whole, because each starts with `%`. For the same reason, a separator that starts with `%`

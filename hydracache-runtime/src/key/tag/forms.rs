@@ -1,7 +1,7 @@
 //! The forms of a tag.
 //!
 //! A template escapes its values and `format!` does not, but both mean the same tag. So a tag with escapes
-//! stands for two: itself, which earlier releases know, and its *plain* form. An entry has both, and an
+//! stands for two: itself, which stored records have, and its *plain* form. An entry has both, and an
 //! invalidation bumps both.
 //!
 //! A tag that is longer than [`STORED_TAG_BYTES`] is stored as the head of its plain form and a digest.
@@ -13,7 +13,7 @@ use crate::key::bytes::has_byte;
 use crate::key::digest::{SUFFIX_BYTES, head_of, shorten};
 use crate::key::zones::without_zones;
 
-/// The longest tag in a frame or an outbox row. Earlier releases refuse longer ones.
+/// The longest tag in a frame or an outbox row.
 pub(crate) const STORED_TAG_BYTES: usize = 256;
 
 /// Whether a tag has no other form.

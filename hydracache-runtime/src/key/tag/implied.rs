@@ -2,7 +2,7 @@
 //! yet, but could.
 //!
 //! No message carries them. Each process derives them from the tags that it invalidates or receives. So that
-//! also works if the writer runs an earlier release, or does not know the entity.
+//! also works if the writer does not know the entity.
 
 use std::borrow::Cow;
 

@@ -34,9 +34,6 @@ pub struct InMemoryCluster {
     bus: Arc<InMemoryInvalidationBus>,
 }
 
-/// Another name of [`InMemoryCluster`], from earlier releases.
-pub type RaftStyleMetadataControlPlane = InMemoryCluster;
-
 impl InMemoryCluster {
     /// A cluster without nodes.
     pub fn new(name: impl Into<String>) -> Self {

@@ -8,7 +8,6 @@ use async_trait::async_trait;
 use bytes::Bytes;
 
 use crate::base::error::CacheResult;
-use crate::entry::encoding::{Envelope, seal_bare};
 
 /// Calls annotated functions at the nodes that own their keys, so that the whole cluster shares one load.
 ///
@@ -123,11 +122,7 @@ impl PeerValue {
 
     /// The value with its header, as [`HydraCache::put_encoded`](crate::HydraCache::put_encoded) takes it.
     pub fn to_encoded(&self) -> Bytes {
-        if Envelope::open(&self.value).is_ok() {
-            self.value.clone()
-        } else {
-            seal_bare(&self.value, self.fingerprint)
-        }
+        self.value.clone()
     }
 
     /// Identifies the key that the owner has computed from the arguments. If that is not the key of the call,

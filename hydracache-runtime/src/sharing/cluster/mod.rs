@@ -39,9 +39,9 @@ pub use diagnostics::{
     ClusterDiagnostics, ClusterDiscoveryDiagnostics, ClusterLifecycle, ClusterLogStatus,
     ClusterOwnershipDiagnostics,
 };
-pub use discovery::{ChitchatStyleDiscovery, ClusterDiscovery, InMemoryClusterDiscovery};
+pub use discovery::{ClusterDiscovery, InMemoryClusterDiscovery};
 pub(crate) use fenced_bus::FencedBus;
-pub use in_memory::{InMemoryCluster, RaftStyleMetadataControlPlane};
+pub use in_memory::InMemoryCluster;
 pub use loads::{ClusterLoads, PeerCall, PeerFunctions, PeerValue};
 pub use membership::{ClusterMembership, ClusterOwner};
 pub use membership_events::{ClusterChange, ClusterMembershipEvent, ClusterMembershipEvents};

@@ -20,7 +20,7 @@ use crate::base::time::sleep::system_sleep;
 use crate::lease::random_number;
 use crate::sharing::tier_storage::{Claim, Record, Token};
 
-/// The time to live of a claim. Earlier releases have the same, and never renew it.
+/// The time to live of a claim.
 const CLAIM_TTL: Duration = Duration::from_secs(10);
 
 /// The time to live of a claim with a heartbeat. Other processes wait no longer than this for its load.

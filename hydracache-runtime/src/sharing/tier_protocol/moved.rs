@@ -1,6 +1,6 @@
 //! Values of a function whose type was in another module when they were stored.
 //!
-//! The name of a value has the fingerprint of the whole path of its type, where earlier releases look for it.
+//! The name of a value has the fingerprint of the whole path of its type.
 //! The list of types tells which fingerprints are one *family*: they differ only in modules. A miss tries the
 //! others of its family, and the shape of the value guards its decoding as usual.
 

@@ -1,15 +1,12 @@
 //! Caches on one tier that have the same `name`, and differ only by their names in a runtime.
 //!
-//! Each has its own values. Their markers stay common, because earlier releases read and change only those.
+//! Each has its own values. Their markers stay common, because a writer need not know the siblings.
 
 use xxhash_rust::xxh3::xxh3_64;
 
 use super::SecondTier;
 use crate::key::definitions::Declared;
 use crate::problem::{ProblemKind, Problems, finding, report};
-
-/// The former path of this module, which the log filters of users name.
-const LOG_TARGET: &str = "hydracache_runtime::sharing::second_tier::siblings";
 
 /// What a cache is in its runtime.
 #[derive(Debug, Clone, Copy, Default)]
@@ -67,7 +64,7 @@ impl SecondTier {
                 "the cache `{name}` has the same `name` as another one on its second tier",
                 fix = "add `.name({name:?})` to its builder"
             );
-            report!(target: LOG_TARGET, problems, ProblemKind::SameCacheName, name, finding = &finding);
+            report!(problems, ProblemKind::SameCacheName, name, finding = &finding);
         }
     }
 

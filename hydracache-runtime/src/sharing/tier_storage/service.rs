@@ -240,7 +240,7 @@ where
     ) -> CacheResult<Option<Marker>> {
         let marker = marker.to_owned();
         if self.tier.is_none() {
-            // A service that was written for an earlier release does not know the request.
+            // A service of the user need not know this request.
             return self.change(&[marker], ttl).await.map(|()| None);
         }
         match self.ask(TierRequest::ChangeFrom { marker, expected, ttl }).await? {

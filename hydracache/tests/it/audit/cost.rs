@@ -2,7 +2,8 @@
 
 use std::process::Command;
 
-use hydracache::{Audit, cached};
+use hydracache::audit::Audit;
+use hydracache::cached;
 use serde::{Deserialize, Serialize};
 
 use super::production::audited;

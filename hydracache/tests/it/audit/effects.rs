@@ -3,7 +3,8 @@
 use std::sync::Mutex;
 use std::sync::atomic::Ordering::SeqCst;
 
-use hydracache::{Audit, cached};
+use hydracache::audit::Audit;
+use hydracache::cached;
 
 use super::production::{SECOND, audited};
 use super::{Source, report};

@@ -4,7 +4,8 @@ use std::io;
 use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering::SeqCst;
 
-use hydracache::{Audit, CacheOptions, HydraCache, cached};
+use hydracache::audit::Audit;
+use hydracache::{CacheOptions, HydraCache, cached};
 
 use super::production::{SECOND, audited};
 use super::{panic_of, report};

@@ -5,7 +5,8 @@ use std::sync::Arc;
 use std::time::SystemTime;
 
 use futures_util::FutureExt as _;
-use hydracache::{Audit, cached, invalidates};
+use hydracache::audit::Audit;
+use hydracache::{cached, invalidates};
 
 use super::production::{SECOND, audited};
 use super::{Source, panic_of, report, row};

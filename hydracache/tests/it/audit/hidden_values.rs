@@ -6,7 +6,8 @@ use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering::SeqCst;
 use std::time::Duration;
 
-use hydracache::{Audit, HydraCache, cached, cached_impl};
+use hydracache::audit::Audit;
+use hydracache::{HydraCache, cached, cached_impl};
 use serde::{Deserialize, Serialize};
 
 use super::production::audited;

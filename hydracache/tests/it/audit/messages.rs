@@ -2,8 +2,8 @@
 
 use std::fmt;
 
-use hydracache::audit::AuditCoverage;
-use hydracache::{Audit, cached};
+use hydracache::audit::{Audit, AuditCoverage};
+use hydracache::cached;
 
 use super::production::audited;
 use super::{Source, forgotten};

@@ -69,7 +69,7 @@ fn forgotten<T>(read: impl Fn(&Source) -> T) -> Option<String> {
     catch_unwind(AssertUnwindSafe(|| read(&source))).err().map(|panic| *panic.downcast().unwrap())
 }
 
-fn report() -> hydracache::AuditReport {
+fn report() -> hydracache::audit::AuditReport {
     Runtime::current().default_cache().audit_report().unwrap()
 }
 
@@ -250,7 +250,7 @@ fn panic_of<T>(call: impl FnOnce() -> T) -> Option<String> {
 
 #[test]
 fn an_argument_that_the_key_lacks_is_named() {
-    production::audited(hydracache::Audit::test()).0.sync_scope(|| {
+    production::audited(hydracache::audit::Audit::test()).0.sync_scope(|| {
         let page = |limit| Page { offset: 0, limit };
         let _ = (rows(&page(2)), opaque_rows(&Opaque(page(2))), greeting("en"));
         for (message, cure) in [

@@ -4,8 +4,9 @@ use std::sync::atomic::Ordering::SeqCst;
 use std::time::Duration;
 
 use futures_util::FutureExt as _;
+use hydracache::audit::Audit;
 use hydracache::testing::ManualClock;
-use hydracache::{Audit, CacheOptions, HydraCache, Runtime};
+use hydracache::{CacheOptions, HydraCache, Runtime};
 use test_tools::speed;
 
 use super::{Source, outer, report, row, until_deleted, with_effects};
@@ -124,8 +125,8 @@ fn each_kind_of_unexpected_change_leaves_an_answer_undecided() {
 fn a_commit_explains_the_answers_before_its_invalidation() {
     let ((runtime, clock), source) = (audited(Audit::dry_run()), Source::default());
     runtime.sync_scope(|| {
-        let list = hydracache::CommitList::new();
-        list.add(runtime.default_cache(), hydracache::CacheInvalidation::Tag("audited:1".to_owned()));
+        let list = hydracache::writes::CommitList::new();
+        list.add(runtime.default_cache(), hydracache::bus::CacheInvalidation::Tag("audited:1".to_owned()));
         let _ = (row(&source, 1), source.write(), row(&source, 1));
         clock.advance(5 * SECOND);
         list.commit().fire();

@@ -3,7 +3,7 @@
 use std::thread;
 use std::time::Duration;
 
-use hydracache::Audit;
+use hydracache::audit::Audit;
 
 use super::production::audited;
 use super::{Source, outer, report, write_row};

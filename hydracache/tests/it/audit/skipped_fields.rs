@@ -9,8 +9,8 @@ use std::sync::atomic::Ordering::SeqCst;
 use std::sync::{Arc, OnceLock};
 use std::time::Instant;
 
-use hydracache::audit::AuditCoverage;
-use hydracache::{Audit, cached};
+use hydracache::audit::{Audit, AuditCoverage};
+use hydracache::cached;
 use serde::{Deserialize, Serialize};
 
 use super::production::audited;

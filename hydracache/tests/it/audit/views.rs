@@ -10,8 +10,8 @@ use std::sync::atomic::Ordering::SeqCst;
 use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Instant;
 
-use hydracache::audit::AuditCoverage;
-use hydracache::{Audit, cached};
+use hydracache::audit::{Audit, AuditCoverage};
+use hydracache::cached;
 
 use super::production::{SECOND, audited};
 use super::{Source, forgotten, report, write_row};

@@ -1,8 +1,8 @@
 //! The ways out of tracking, and into it.
 
-use hydracache::{
-    CacheOptions, HydraCacheConfig, Runtime, cached, tracked, tracked_sync, untracked, untracked_sync,
-};
+use hydracache::nested::{tracked, tracked_sync, untracked, untracked_sync};
+use hydracache::settings::HydraCacheConfig;
+use hydracache::{CacheOptions, Runtime, cached};
 
 use super::{CHANGES, Shared, World, cache, follows, member, page};
 

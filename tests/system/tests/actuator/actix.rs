@@ -11,7 +11,8 @@ use actix_web::{App, HttpMessage as _, web};
 use axum::http::request::Parts;
 use futures_util::future::{Either, err};
 use hydracache::actuator::{Denied, HydraCacheActuator};
-use hydracache::{CacheOptions, HydraCache, HydraCacheRegistry};
+use hydracache::registry::HydraCacheRegistry;
+use hydracache::{CacheOptions, HydraCache};
 use serde_json::{Value, json};
 
 #[derive(Clone)]

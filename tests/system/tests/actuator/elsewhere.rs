@@ -2,9 +2,11 @@
 
 use std::sync::Arc;
 
+use hydracache::HydraCache;
 use hydracache::actuator::HydraCacheActuator;
+use hydracache::cluster::{ClusterCandidate, InMemoryCluster};
+use hydracache::registry::HydraCacheRegistry;
 use hydracache::testing::InMemoryTier;
-use hydracache::{ClusterCandidate, HydraCache, HydraCacheRegistry, InMemoryCluster};
 use serde_json::json;
 
 use super::client::Client;

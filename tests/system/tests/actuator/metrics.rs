@@ -6,8 +6,9 @@ use std::collections::HashSet;
 use std::time::Duration;
 
 use hydracache::actuator::HydraCacheActuator;
+use hydracache::registry::HydraCacheRegistry;
 use hydracache::testing::ManualClock;
-use hydracache::{CacheOptions, HydraCache, HydraCacheRegistry};
+use hydracache::{CacheOptions, HydraCache};
 use hydracache_runtime::insight::Insight;
 use prometheus_parse::{Sample, Scrape, Value};
 

@@ -2,8 +2,9 @@
 
 use std::time::Duration;
 
+use hydracache::audit::Audit;
 use hydracache::testing::InMemoryTier;
-use hydracache::{Audit, CacheOptions, HydraCache, LocalBuilder, Runtime, cached};
+use hydracache::{CacheOptions, HydraCache, LocalBuilder, Runtime, cached};
 use serde_json::json;
 
 use super::client::{Client, Shelf, Shop, price};

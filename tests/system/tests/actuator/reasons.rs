@@ -2,7 +2,8 @@
 
 use std::time::Duration;
 
-use hydracache::{CacheOptions, HydraCacheRegistry};
+use hydracache::CacheOptions;
+use hydracache::registry::HydraCacheRegistry;
 use serde_json::json;
 
 use super::client::{Client, Shelf, Shop, SoldOut, change_price, price, recall};

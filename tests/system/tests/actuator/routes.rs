@@ -4,8 +4,9 @@ use std::collections::HashMap;
 
 use axum::body::Body;
 use axum::http::{Method, StatusCode};
+use hydracache::HydraCacheEntity;
 use hydracache::actuator::HydraCacheActuator;
-use hydracache::{HydraCacheEntity, HydraCacheRegistry};
+use hydracache::registry::HydraCacheRegistry;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 

@@ -4,8 +4,9 @@ use std::net::SocketAddr;
 use std::sync::mpsc;
 use std::time::Duration;
 
+use hydracache::HydraCache;
 use hydracache::actuator::{HydraCacheActuator, serve};
-use hydracache::{HydraCache, HydraCacheRegistry};
+use hydracache::registry::HydraCacheRegistry;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::oneshot;

@@ -5,7 +5,8 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use hydracache::{ClusterControlPlane as _, HydraCache, Runtime};
+use hydracache::cluster::ClusterControlPlane as _;
+use hydracache::{HydraCache, Runtime};
 use hydracache_cluster::{HydraCluster, HydraClusterBuilder};
 use libtest_mimic::Failed;
 use tempfile::TempDir;

@@ -3,8 +3,9 @@
 use std::collections::{BTreeMap, HashSet};
 use std::sync::Arc;
 
+use hydracache::key::TagSet;
 use hydracache::prelude::*;
-use hydracache::{CacheEntity, TagSet, entity_tags};
+use hydracache::{CacheEntity, entity_tags};
 use hydracache_db::DbCache;
 use serde::{Deserialize, Serialize};
 

@@ -120,7 +120,7 @@ async fn the_same_holds_in_one_cache_and_the_audit_has_no_complaint() {
 #[tokio::test]
 async fn the_audit_names_the_transaction_that_has_forgotten_a_row() {
     for how in READS {
-        let audit = hydracache::Audit::test().grace(std::time::Duration::ZERO);
+        let audit = hydracache::audit::Audit::test().grace(std::time::Duration::ZERO);
         let db = DbCache::new(HydraCache::local().audit(audit).build(), "db");
         let cities = Cities { db, ..Cities::new().await };
         cities.find(how, 1).await;
@@ -167,7 +167,7 @@ async fn a_function_depends_on_rows_that_it_has_read_in_a_transaction() {
 
 #[tokio::test]
 async fn a_dry_run_gives_a_transaction_no_cached_row() {
-    let db = DbCache::new(HydraCache::local().audit(hydracache::Audit::dry_run()).build(), "db");
+    let db = DbCache::new(HydraCache::local().audit(hydracache::audit::Audit::dry_run()).build(), "db");
     let cities = Cities { db, ..Cities::new().await };
     let all = sqlx::query_as("select * from cities");
     cities.db.for_entity::<City>(1).sqlx_optional(&cities.pool, all).await.unwrap();

@@ -2,10 +2,11 @@
 
 use std::sync::atomic::{AtomicU8, Ordering::SeqCst};
 
+use hydracache::cluster::ClusterControlPlane as _;
 use hydracache::prelude::*;
 use hydracache::testing::{InMemoryTier, ManualClock};
 use hydracache::tier::{ServiceTier, TierRequest, TierService};
-use hydracache::{ClusterControlPlane as _, DiskTier, LocalBuilder};
+use hydracache::{DiskTier, LocalBuilder};
 use hydracache_cluster::RedisTier;
 use hydracache_db::outbox::{OutboxFollower, OutboxRelay};
 use serde::{Deserialize, Serialize};

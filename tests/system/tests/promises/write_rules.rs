@@ -5,7 +5,8 @@ use std::sync::atomic::{AtomicBool, Ordering::SeqCst};
 use std::time::Duration;
 
 use futures_util::FutureExt as _;
-use hydracache::{CacheOptions, CommitList, HydraCache, IgnoreCase, cache_put, cached, invalidates};
+use hydracache::writes::CommitList;
+use hydracache::{CacheOptions, HydraCache, IgnoreCase, cache_put, cached, invalidates};
 use hydracache_db::DbCache;
 use hydracache_db::outbox::{self, OutboxFollower, OutboxRelay};
 

@@ -10,9 +10,8 @@ use futures_util::FutureExt as _;
 use futures_util::future::BoxFuture;
 use hydracache::actuator::HydraCacheActuator;
 use hydracache::bus::CacheInvalidation;
-use hydracache::{
-    CacheOptions, CommitList, HydraCache, HydraCacheEntity, Runtime, cache_put, cached, invalidates,
-};
+use hydracache::writes::CommitList;
+use hydracache::{CacheOptions, HydraCache, HydraCacheEntity, Runtime, cache_put, cached, invalidates};
 use hydracache_db::outbox::{self, OutboxRelay};
 use tower::ServiceExt as _;
 

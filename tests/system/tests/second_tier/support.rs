@@ -88,7 +88,7 @@ impl Shared {
     /// A process with settings in TOML.
     pub(crate) fn configured(&self, settings: &str) -> Runtime {
         let builder = self.builder(HydraCache::local().clock(self.clock.clone()));
-        builder.config(hydracache::HydraCacheConfig::from_toml(settings)).build().unwrap()
+        builder.config(hydracache::settings::HydraCacheConfig::from_toml(settings)).build().unwrap()
     }
 
     pub(crate) fn with_tier(&self, settings: LocalBuilder) -> LocalBuilder {

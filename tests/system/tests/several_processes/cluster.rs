@@ -3,7 +3,8 @@
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use hydracache::{ClusterControlPlane as _, HydraCache, Runtime, cached};
+use hydracache::cluster::ClusterControlPlane as _;
+use hydracache::{HydraCache, Runtime, cached};
 use test_fixtures::nodes::{Node, three};
 use tokio::sync::Mutex;
 
@@ -74,8 +75,9 @@ async fn a_node_with_another_definition_loads_the_value_itself() {
     assert_eq!(of_b.scope(number(id)).await, 0);
     SOURCE.store(1, Ordering::SeqCst);
     for (node, setting) in [(&a, "version = 2"), (&c, "memory_only = true")] {
-        let config =
-            hydracache::HydraCacheConfig::from_toml(&format!("functions.'network.number'.{setting}"));
+        let config = hydracache::settings::HydraCacheConfig::from_toml(&format!(
+            "functions.'network.number'.{setting}"
+        ));
         let runtime = Runtime::builder().cache(node.cache.clone()).config(config).build().unwrap();
         assert_eq!(runtime.scope(number(id)).await, 1, "{setting}");
     }

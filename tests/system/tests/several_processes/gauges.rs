@@ -1,6 +1,7 @@
 //! What `export_metrics` says while a node of a real cluster goes and returns.
 
-use hydracache::{HydraCacheRegistry, telemetry};
+use hydracache::registry::HydraCacheRegistry;
+use hydracache::telemetry;
 use metrics_util::debugging::{DebugValue, DebuggingRecorder};
 use test_fixtures::behind_proxy;
 use test_tools::wait::until;

@@ -7,7 +7,8 @@ use std::net::IpAddr;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, SystemTime};
 
-use hydracache::{ClusterControlPlane as _, HydraCache, KeySegment, Runtime, cached};
+use hydracache::cluster::ClusterControlPlane as _;
+use hydracache::{HydraCache, KeySegment, Runtime, cached};
 use rust_decimal::Decimal;
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;

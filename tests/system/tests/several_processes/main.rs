@@ -19,7 +19,8 @@ mod without_result;
 
 use std::sync::Arc;
 
-use hydracache::{ClusterCandidate, ClusterGeneration, HydraCache, InMemoryCluster, cached};
+use hydracache::cluster::{ClusterCandidate, ClusterGeneration, InMemoryCluster};
+use hydracache::{HydraCache, cached};
 use hydracache_cluster::http::{
     AxumPeerFetchService, OwnerLoadDescriptor, OwnerLoadRegistry, PeerFetchReadThrough,
 };

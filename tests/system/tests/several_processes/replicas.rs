@@ -12,7 +12,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicI32, Ordering};
 use std::time::{Duration, Instant};
 
-use hydracache::{HydraCache, Marker, Runtime, cached, choose_source};
+use hydracache::tier::Marker;
+use hydracache::{HydraCache, Runtime, cached, choose_source};
 use hydracache_cluster::{RedisBus, RedisTier};
 use sqlx::PgPool;
 use test_fixtures::nodes::three;

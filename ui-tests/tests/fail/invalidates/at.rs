@@ -1,5 +1,6 @@
 mod at_is_a_commit_alone {
-    use hydracache::{CommitList, cached, invalidates};
+    use hydracache::writes::CommitList;
+    use hydracache::{cached, invalidates};
 
     #[cached]
     async fn get_user(id: u64) -> Result<String, String> {
@@ -13,7 +14,8 @@ mod at_is_a_commit_alone {
 }
 
 mod at_is_a_commit_as_a_text {
-    use hydracache::{CommitList, cached, invalidates};
+    use hydracache::writes::CommitList;
+    use hydracache::{cached, invalidates};
 
     #[cached]
     async fn get_user(id: u64) -> Result<String, String> {
@@ -27,7 +29,8 @@ mod at_is_a_commit_as_a_text {
 }
 
 mod at_is_a_commit_of_no_expression {
-    use hydracache::{CommitList, cached, invalidates};
+    use hydracache::writes::CommitList;
+    use hydracache::{cached, invalidates};
 
     #[cached]
     async fn get_user(id: u64) -> Result<String, String> {
@@ -41,7 +44,8 @@ mod at_is_a_commit_of_no_expression {
 }
 
 mod at_is_a_commit_of_nothing {
-    use hydracache::{CommitList, cached, invalidates};
+    use hydracache::writes::CommitList;
+    use hydracache::{cached, invalidates};
 
     #[cached]
     async fn get_user(id: u64) -> Result<String, String> {
@@ -55,7 +59,8 @@ mod at_is_a_commit_of_nothing {
 }
 
 mod at_is_a_commit_of_the_outcome {
-    use hydracache::{CommitList, cached, invalidates};
+    use hydracache::writes::CommitList;
+    use hydracache::{cached, invalidates};
 
     #[cached]
     async fn get_user(id: u64) -> Result<String, String> {
@@ -69,7 +74,8 @@ mod at_is_a_commit_of_the_outcome {
 }
 
 mod at_is_a_commit_of_two {
-    use hydracache::{CommitList, cached, invalidates};
+    use hydracache::writes::CommitList;
+    use hydracache::{cached, invalidates};
 
     #[cached]
     async fn get_user(id: u64) -> Result<String, String> {
@@ -83,7 +89,8 @@ mod at_is_a_commit_of_two {
 }
 
 mod at_is_a_commit_with_its_argument_as_a_text {
-    use hydracache::{CommitList, cached, invalidates};
+    use hydracache::writes::CommitList;
+    use hydracache::{cached, invalidates};
 
     #[cached]
     async fn get_user(id: u64) -> Result<String, String> {

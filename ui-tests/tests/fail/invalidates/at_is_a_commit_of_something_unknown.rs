@@ -1,4 +1,5 @@
-use hydracache::{CommitList, cached, invalidates};
+use hydracache::writes::CommitList;
+use hydracache::{cached, invalidates};
 
 #[cached]
 async fn get_user(id: u64) -> Result<String, String> {

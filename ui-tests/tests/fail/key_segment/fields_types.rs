@@ -39,7 +39,8 @@ mod field_of_a_variant_without_key_segment {
 }
 
 mod implemented_twice {
-    use hydracache::{KeySegment, SegmentWriter};
+    use hydracache::KeySegment;
+    use hydracache::key::SegmentWriter;
 
     #[derive(KeySegment)]
     struct Id(u64);

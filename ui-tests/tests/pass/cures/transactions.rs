@@ -1,6 +1,7 @@
 //! The cures that errors about transactions name.
 
-use hydracache::{AtCommit, CommitList, cached, invalidates};
+use hydracache::writes::{AtCommit, CommitList};
+use hydracache::{cached, invalidates};
 
 struct Transaction<'a>(CommitList, &'a str);
 

@@ -1,6 +1,7 @@
 //! Entities with an id from a field or only an id type, with tenants and tags, generic ones, and enums.
 
-use hydracache::{CacheEntity, HydraCacheEntity, KeySegment, Registry};
+use hydracache::registry::Registry;
+use hydracache::{CacheEntity, HydraCacheEntity, KeySegment};
 
 #[derive(HydraCacheEntity)]
 #[hydracache(entity = "user", collection = "users", id = i64)]

@@ -2,7 +2,8 @@
 
 #![deny(warnings)]
 
-use hydracache::{CacheEntity, HydraCacheEntity, Registry};
+use hydracache::registry::Registry;
+use hydracache::{CacheEntity, HydraCacheEntity};
 
 #[derive(HydraCacheEntity)]
 #[hydracache(entity = "user", table = "app.users")]

@@ -6,7 +6,8 @@
 use std::sync::Arc;
 
 use async_trait::async_trait;
-use hydracache::{AtCommit, CommitList, cached, cached_impl, invalidates};
+use hydracache::writes::{AtCommit, CommitList};
+use hydracache::{cached, cached_impl, invalidates};
 
 #[derive(Default)]
 struct Tx {

@@ -6,7 +6,7 @@
 
 use std::time::Duration;
 
-use hydracache::TagSet;
+use hydracache::key::TagSet;
 use hydracache_db::{
     HydraCacheEntity, PreparedQueryPolicy, QueryCachePolicy, RefreshPolicy, prepared_query_policy,
     query_cache_policy,

@@ -2,7 +2,7 @@
 //!
 //! A pin says: "while the slot holds these bytes, this name has that earlier marker". Its checksum covers the
 //! bytes of the slot. So a change of the slot ends all its pins, unless the writer signs them again, which it
-//! does for the names that it does not invalidate. Earlier releases know no pins, and so end all of them.
+//! does for the names that it does not invalidate.
 //!
 //! A slot never holds the same bytes twice, so a pin that was true once stays true. That makes every state of
 //! this file safe: torn, outdated or lost. It is never synced, and its errors are ignored.

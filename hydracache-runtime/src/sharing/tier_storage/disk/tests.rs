@@ -232,7 +232,7 @@ fn a_table_for_a_much_smaller_limit_is_a_limitation() {
     assert!(large.limitations()[0].contains("much smaller `max_bytes`"));
 }
 
-/// Tags that share a slot of the smallest table, and the offset of that slot, as earlier releases compute it.
+/// Tags that share a slot of the smallest table, and the offset of that slot, as the stored format fixes it.
 fn tags_of_one_slot() -> (Vec<String>, u64) {
     let tags = (0..).map(|number| format!("cache:t:{number}"));
     (

@@ -27,8 +27,7 @@ const CHECKPOINT: u8 = b'P';
 /// A claim that is not renewed itself, see [`Claim::heartbeat`].
 const CLAIM_WITH_HEARTBEAT: u8 = b'H';
 
-// Format 4. Earlier releases replace a record with an unknown letter after one load, and both then use
-// theirs.
+// Format 4.
 const ENTRY: u8 = b'E';
 const ENTRY_COMPRESSED: u8 = b'F';
 
@@ -262,7 +261,6 @@ impl Claim {
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(crate) struct Types {
     by_group: Vec<(u8, u64)>,
-    /// Earlier releases ignore this list, and drop it when they write the record.
     by_family: Vec<(u64, u64)>,
 }
 

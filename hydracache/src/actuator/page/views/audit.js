@@ -11,8 +11,7 @@ export function audit({ dry_run: isDry, checked, outdated, inconclusive, functio
   const effect = totals.saved_ms < 0 ? 'added' : 'saved';
   const saving = ` The cache would have ${effect} ${spell(Math.abs(totals.saved_ms))} of waiting ${period(window)}.`;
   const question = isDry ? 'Dry run: is the cache safe, and worth it?' : 'Are the answers right?';
-  // A replica of an earlier release lacks these two.
-  const { hidden_differences: hidden = [], not_cloneable: notCloneable = [] } = coverage;
+  const { hidden_differences: hidden, not_cloneable: notCloneable } = coverage;
   return area(
     { question, answer: [verdict, open, isDry && saving], level: isDry ? 1 : 2 },
     functions.filter((fn) => fn.latest).map(finding),

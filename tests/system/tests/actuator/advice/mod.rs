@@ -148,7 +148,7 @@ fn reads_and_writes(is_tracked: bool) {
     if is_tracked {
         basket();
     } else {
-        hydracache::untracked_sync(basket);
+        hydracache::nested::untracked_sync(basket);
     }
     write();
 }

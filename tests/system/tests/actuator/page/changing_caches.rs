@@ -4,8 +4,9 @@ use std::sync::{Arc, Mutex};
 
 use axum::routing::get;
 use axum::{Json, Router};
+use hydracache::HydraCache;
 use hydracache::actuator::HydraCacheActuator;
-use hydracache::{HydraCache, HydraCacheRegistry};
+use hydracache::registry::HydraCacheRegistry;
 use serde_json::{Value, json};
 use test_fixtures::browser::Browser;
 

@@ -1,7 +1,7 @@
 //! The page of the leader while another node is cut off.
 
-use hydracache::HydraCacheRegistry;
 use hydracache::actuator::{self, HydraCacheActuator};
+use hydracache::registry::HydraCacheRegistry;
 use test_fixtures::behind_proxy;
 use test_fixtures::browser::Browser;
 

@@ -82,15 +82,9 @@ async fn memoized_functions_are_listed_and_cleared() {
         clear_fibonacci(browser).await;
         assert_eq!((fibonacci::stats().entries, slug::stats().entries), (0, 1));
 
-        // A replica of an earlier release lacks the field.
-        let mut list = browser.value("fetch('../functions').then((answer) => answer.json())").await;
-        let memoized = list.as_object_mut().unwrap().remove("memoized").unwrap();
-        browser.visit(&serve_list(&list).await).await;
-        assert_eq!(browser.value(ROWS).await, json!([]));
-
         // A program can have only memoized functions. The name of a trait method looks like markup.
+        let mut list = browser.value("fetch('../functions').then((answer) => answer.json())").await;
         list["functions"] = json!([]);
-        list["memoized"] = memoized;
         let mut functions = list["memoized"].as_array_mut().unwrap().iter_mut();
         let found = functions.find(|function| function["name"] == concat!(module_path!(), "::slug"));
         found.unwrap()["name"] = json!("<A as B>::slug");

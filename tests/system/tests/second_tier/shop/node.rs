@@ -3,7 +3,8 @@
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use hydracache::{ClusterControlPlane as _, Runtime, cached, invalidates};
+use hydracache::cluster::ClusterControlPlane as _;
+use hydracache::{Runtime, cached, invalidates};
 use hydracache_cluster::HydraCluster;
 
 use crate::{price, tax};

@@ -5,7 +5,8 @@ mod exit;
 
 use std::time::Duration;
 
-use hydracache::{HydraCache, LocalBuilder, Marker};
+use hydracache::tier::Marker;
+use hydracache::{HydraCache, LocalBuilder};
 use hydracache_cluster::RedisTier;
 
 /// A timeout that only a broken server reaches.

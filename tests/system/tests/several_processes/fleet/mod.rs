@@ -7,7 +7,9 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, LazyLock, Mutex};
 use std::time::Duration;
 
-use hydracache::{CacheEntity, ClusterControlPlane as _, HydraCache, Marker, Runtime, cached};
+use hydracache::cluster::ClusterControlPlane as _;
+use hydracache::tier::Marker;
+use hydracache::{CacheEntity, HydraCache, Runtime, cached};
 use hydracache_cluster::{RedisBus, RedisTier};
 use hydracache_db::outbox::{self, FollowerHandle, OutboxBus, OutboxFollower, OutboxRelay};
 use hydracache_db::postgres;

@@ -2,7 +2,9 @@
 
 use std::time::Duration;
 
-use hydracache::{Audit, ClusterControlPlane as _, HydraCache, Runtime, Source};
+use hydracache::audit::Audit;
+use hydracache::cluster::ClusterControlPlane as _;
+use hydracache::{HydraCache, Runtime, Source};
 use test_fixtures::nodes::three;
 use tokio::task::JoinSet;
 

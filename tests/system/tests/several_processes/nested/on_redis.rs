@@ -3,7 +3,8 @@
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
-use hydracache::{Audit, HydraCache, Runtime, Source};
+use hydracache::audit::Audit;
+use hydracache::{HydraCache, Runtime, Source};
 use hydracache_cluster::RedisTier;
 use test_tools::servers::redis;
 

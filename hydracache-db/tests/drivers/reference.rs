@@ -1,6 +1,5 @@
-//! Programs for earlier releases still work, with new import paths and `Clone` on cached types.
+//! Whole programs with `DbCache`, its queries and its policies.
 #![cfg(all(feature = "sqlx-postgres", feature = "sqlx-sqlite"))]
-#![allow(deprecated, unused_imports, reason = "the programs were written before")]
 
 use crate::servers;
 
@@ -27,7 +26,7 @@ fn loads(queries: &hydracache_db::DbCache) -> u64 {
 
 #[tokio::test]
 async fn queries_of_sqlx_are_cached() {
-    use hydracache_sqlx::{DbCache, SqlxQueryExt};
+    use hydracache_sqlx::DbCache;
 
     async fn example(pool: sqlx::PgPool) -> hydracache_sqlx::Result<()> {
         let local = HydraCache::local().build();
@@ -52,19 +51,6 @@ async fn queries_of_sqlx_are_cached() {
     let table = "create table users (id bigint primary key, name text not null); insert into users values (42, 'Ada')";
     sqlx::raw_sql(table).execute(&pool).await.unwrap();
     example(pool).await.unwrap();
-}
-
-#[tokio::test]
-async fn an_extension_trait_still_works_as_a_bound() {
-    async fn seven(query: impl hydracache_sqlx::SqlxQueryExt<(i64,)>, pool: sqlx::SqlitePool) -> (i64,) {
-        query.sqlx_one(pool, sqlx::query_as("select 7")).await.unwrap()
-    }
-
-    let (queries, pool) = (queries(), sqlx::SqlitePool::connect("sqlite::memory:").await.unwrap());
-    for _ in 0..2 {
-        assert_eq!(seven(queries.entity("number", 7), pool.clone()).await, (7,));
-    }
-    assert_eq!(loads(&queries), 1);
 }
 
 #[tokio::test]

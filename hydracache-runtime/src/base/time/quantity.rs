@@ -1,4 +1,4 @@
-//! Numbers with units, as people type them: `1.5GB`, `2 min`.
+//! Numbers with units, as people type them: `1.5s`, `2 min`.
 
 /// Why a text is no quantity, as the second half of a sentence.
 pub(crate) type Cause = &'static str;
@@ -37,10 +37,6 @@ impl<'a> Quantity<'a> {
         self.digits == 0
     }
 
-    pub(crate) fn is_whole(&self) -> bool {
-        self.divisor == 1
-    }
-
     /// The number multiplied by `unit`, and rounded down.
     pub(crate) fn times(&self, unit: u64) -> Result<u64, Cause> {
         // The division comes last, so that the decimals count.
@@ -54,48 +50,4 @@ fn take_while<'a>(text: &mut &'a str, belongs: fn(char) -> bool) -> &'a str {
     let (taken, rest) = text.split_at(text.find(|letter| !belongs(letter)).unwrap_or(text.len()));
     *text = rest.trim_start();
     taken
-}
-
-/// Reads a size in bytes. `K`, `KB`, `Ki` and `KiB` all mean 1024, in any case.
-pub(crate) fn read_size(text: &str) -> Result<u64, Cause> {
-    let mut rest = text.trim();
-    let size = Quantity::take(&mut rest)?;
-    if !rest.is_empty() {
-        return Err("it has more than a number and a unit");
-    }
-    let shift = match size.unit.to_ascii_lowercase().as_str() {
-        "" | "b" | "byte" | "bytes" if size.is_whole() => 0,
-        "" | "b" | "byte" | "bytes" => return Err("a number of bytes has no decimals"),
-        "k" | "kb" | "ki" | "kib" => 10,
-        "m" | "mb" | "mi" | "mib" => 20,
-        "g" | "gb" | "gi" | "gib" => 30,
-        "t" | "tb" | "ti" | "tib" => 40,
-        _ => return Err("its unit is not known"),
-    };
-    size.times(1 << shift)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn sizes_are_read_or_refused_with_their_cause() {
-        for (text, bytes) in
-            [("10G", 10 << 30), ("512Mi", 512 << 20), (".5 tib", 1 << 39), ("+1_000", 1000), ("7 B", 7)]
-        {
-            assert_eq!(read_size(text), Ok(bytes), "{text}");
-        }
-        for (text, cause) in [
-            ("1,5GB", "comma"),
-            ("1.500", "decimals"),
-            ("1.2.3G", "missing"),
-            ("-1G", "missing"),
-            ("1 000 MB", "more than"),
-            ("1Gbit", "unit"),
-            ("99999999999G", "large"),
-        ] {
-            assert!(read_size(text).unwrap_err().contains(cause), "{text}");
-        }
-    }
 }

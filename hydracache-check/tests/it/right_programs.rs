@@ -1,4 +1,4 @@
-//! A new rule must not fail a right program that an earlier release has passed.
+//! A new rule must not fail a right program, with tags by hand or of the fix mode.
 
 use std::fs;
 

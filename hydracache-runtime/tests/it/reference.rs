@@ -1,19 +1,19 @@
-//! Names of earlier releases that are still supported.
+//! Shorthands of the manual API: errors, diagnostics, keys and tags.
 
 use std::error::Error as _;
 
 use futures_util::future::join;
-use hydracache_runtime::{CacheError, CacheKeyBuilder, CacheResult, ErrorKind, HydraCache, TagSet};
+use hydracache_runtime::{CacheKeyBuilder, CacheResult, Error, ErrorKind, HydraCache, TagSet};
 use tokio::sync::oneshot;
 
 use crate::support::{plain, tagged};
 
 #[test]
 fn the_backend_error_is_created_like_an_enum_variant() {
-    let error: CacheError = CacheError::Backend("the bus is gone");
+    let error: Error = Error::Backend("the bus is gone");
     assert_eq!((error.kind(), error.to_string().as_str()), (ErrorKind::Backend, "the bus is gone"));
     assert!(error.source().is_none());
-    let fail = |text: String| -> CacheResult<u8> { Err(CacheError::Backend(text)) };
+    let fail = |text: String| -> CacheResult<u8> { Err(Error::Backend(text)) };
     assert_eq!(fail("owned text".to_owned()).unwrap_err().clone().to_string(), "owned text");
 }
 
@@ -28,7 +28,7 @@ async fn the_helper_methods_of_diagnostics_work() {
     let (sender, receiver) = oneshot::channel::<u8>();
     let leader = cache.try_get_or_insert_with("k", tagged("t"), || receiver);
     let second = async {
-        let joiner = cache.get_or_load("k", tagged("t"), || async { Ok::<_, CacheError>(9_u8) });
+        let joiner = cache.get_or_load("k", tagged("t"), || async { Ok::<_, Error>(9_u8) });
         let overtake = async {
             cache.invalidate_tag("t").await.unwrap();
             sender.send(1).unwrap();
@@ -58,7 +58,7 @@ async fn a_failed_load_keeps_the_loaders_error() {
 }
 
 #[tokio::test]
-async fn keys_and_tags_are_built_as_in_earlier_releases() {
+async fn keys_and_tags_have_builders() {
     let key = CacheKeyBuilder::new().tenant(7).entity("user", 42).segment("profile").build();
     assert_eq!(key.as_str(), "tenant:7:user:42:profile");
     let text = CacheKeyBuilder::new().tenant(7).entity("user", 42).segment("profile").build_string();
