@@ -102,6 +102,7 @@ fn checksum(sealed: &[u8]) -> u64 {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::entry::encoding::{CacheCodec as _, PostcardCodec};
 
     #[test]
     fn a_single_flipped_bit_is_an_error() {
