@@ -8,6 +8,7 @@ use syn::{Expr, Ident};
 use crate::crate_path::Facade;
 use crate::diagnostics::{Errors, listed};
 use crate::parsing::duration_value::DurationValue;
+use crate::parsing::literal_placeholders::refuse_in_value;
 use crate::parsing::options::{Accepted, Given, read_list};
 use crate::parsing::values::read_expression;
 
@@ -54,6 +55,9 @@ impl Call {
         let option = self.given.read_name(&ACCEPTED, input, errors)?;
         option.read_equals(input)?;
         let value = read_expression(input, &option.takes("an expression"))?;
+        if matches!(option.name, "key" | "tag" | "tags") {
+            refuse_in_value(&value)?;
+        }
         match option.name {
             "cache" => self.cache = Some(value),
             "key" => self.key = Some(value),

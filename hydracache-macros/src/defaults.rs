@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use proc_macro2::TokenStream;
 use syn::parse::ParseStream;
-use syn::{Expr, Ident, LitStr, Path};
+use syn::{Expr, LitStr, Path};
 
 use crate::diagnostics::Errors;
 use crate::parsing::duration::{read_lag, takes_lag};
@@ -47,8 +47,8 @@ pub(crate) struct Defaults {
     /// The value of `crate`.
     pub(crate) facade: Option<Path>,
     pub(crate) independent: Option<bool>,
-    /// The names of the cached methods in the block.
-    pub(crate) cached_methods: Vec<Ident>,
+    /// The names of the arguments of all methods in the block.
+    pub(crate) arguments: Vec<String>,
     given: Given,
 }
 

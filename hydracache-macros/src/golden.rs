@@ -14,11 +14,15 @@ use crate::policy::Kind;
 /// Compares an expansion with the file of that name.
 #[track_caller]
 fn compare(name: &str, expanded: &TokenStream) {
-    let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/golden").join(name).with_extension("txt");
     let mut printer = Printer::default();
     printer.print(expanded.clone());
     let shown = format!("// {} tokens\n{}\n", count(expanded.clone()), printer.text.trim_end());
-    let shown = shown.replace(env!("CARGO_PKG_VERSION"), "VERSION");
+    compare_text(name, &shown.replace(env!("CARGO_PKG_VERSION"), "VERSION"));
+}
+
+#[track_caller]
+pub(crate) fn compare_text(name: &str, shown: &str) {
+    let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/golden").join(name).with_extension("txt");
     if env::var_os("HYDRACACHE_GOLDEN").is_some_and(|value| value == "overwrite") {
         fs::write(&file, shown).unwrap();
         return;
@@ -208,7 +212,7 @@ fn a_method() {
     let attribute = quote!(name = "orders", ttl = "30s", crate = ::hydracache);
     let item = quote! {
         impl OrderRepo {
-            #[cached(key = (tenant, id))]
+            #[cached(receiver = skip)]
             pub async fn find(&self, tenant: TenantId, id: u64) -> Result<Option<Order>, DbError> {
                 self.query(tenant, id).await
             }

@@ -43,9 +43,7 @@ pub(crate) fn expand(item: TokenStream) -> TokenStream {
         parameter.bounds.push(syn::parse_quote!(#framework::KeySegment));
     }
     let (of_impl, of_type, bounds) = generics.split_for_impl();
-    let only_warned = only_warned(&input, &facade);
     quote_spanned! {span=>
-        #only_warned
         impl #of_impl #framework::KeySegment for #name #of_type #bounds {
             #mark
             fn write_segment(&self, __out: &mut #framework::key::SegmentWriter<'_>) {
@@ -53,21 +51,6 @@ pub(crate) fn expand(item: TokenStream) -> TokenStream {
             }
         }
     }
-}
-
-/// A generic type may contain a type that an explicit `key` can leave out with only a warning. Like a tuple,
-/// one with several parameters is assumed to.
-fn only_warned(input: &DeriveInput, facade: &Facade) -> Option<TokenStream> {
-    let (name, span) = (&input.ident, generated(input.ident.span()));
-    let runtime = facade.private(span);
-    let mut generics = input.generics.clone();
-    match generics.type_params_mut().collect::<Vec<_>>().as_mut_slice() {
-        [] => return None,
-        [only] => only.bounds.push(syn::parse_quote!(#runtime::OnlyWarned)),
-        _ => {}
-    }
-    let (of_impl, of_type, bounds) = generics.split_for_impl();
-    Some(quote_spanned!(span=> impl #of_impl #runtime::OnlyWarned for #name #of_type #bounds {}))
 }
 
 /// Writes the fields of a struct one after the other. A struct with one field is written like that field.

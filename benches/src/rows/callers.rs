@@ -98,7 +98,7 @@ const OURS: &str = "`#[cached]` async";
 const OURS_MANUAL: &str = "HydraCache `get_or_load`";
 const UNSYNCHRONISED: &str = "`cached`: `concurrent_cached`";
 
-#[cached(crate = ::hydracache, name = "stampede.get", key = "user:{id}")]
+#[cached(crate = ::hydracache, name = "stampede.get", key = "user:{id}", skip(stampede))]
 async fn user(stampede: Arc<Stampede>, id: u64) -> Result<Record, Failure> {
     Ok(stampede.load(id).await)
 }

@@ -43,7 +43,7 @@ impl Database {
 }
 
 /// Loads one airport.
-#[cached(name = "airport", key = "{icao}", ttl = "10m")]
+#[cached(name = "airport", key = "{icao}", ttl = "10m", skip(database))]
 async fn airport(database: &Database, icao: &str) -> Result<Option<Airport>, std::io::Error> {
     Ok(database.query(&[icao.to_owned()]).await?.pop())
 }
@@ -52,7 +52,7 @@ async fn airport(database: &Database, icao: &str) -> Result<Option<Airport>, std
 ///
 /// The map contains `None` for unknown codes, so that they are cached too. A code that is absent from the map
 /// is not cached.
-#[cached(bulk = codes, entries = airport(codes))]
+#[cached(bulk = codes, entries = airport(codes), skip(database))]
 async fn airports(
     database: &Database,
     codes: &[String],
@@ -67,7 +67,7 @@ async fn airports(
 ///
 /// The function returns a list, so `by` extracts the key of each value. The result keeps the order of the
 /// keys and leaves out unknown codes.
-#[cached(name = "stops", bulk = codes, by = |stop| stop.icao.clone(), key = "{codes}", ttl = "1h")]
+#[cached(name = "stops", bulk = codes, by = |stop| stop.icao.clone(), key = "{codes}", ttl = "1h", skip(database))]
 async fn stops(database: &Database, codes: &[String]) -> Result<Vec<Airport>, std::io::Error> {
     database.query(codes).await
 }

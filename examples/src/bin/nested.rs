@@ -39,7 +39,7 @@ async fn shelf(prices: &Prices, number: usize) -> String {
 }
 
 /// Depends on both shelves, and so on all prices.
-#[cached(name = "shop.page", key = "home")]
+#[cached(name = "shop.page", key = "home", skip(prices))]
 async fn page(prices: &Prices) -> String {
     println!("  renders the page");
     let (drinks, bakery) = tokio::join!(shelf(prices, 0), shelf(prices, 1));

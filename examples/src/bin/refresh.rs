@@ -79,7 +79,8 @@ impl Station {
     stale_while_revalidate = "30m",
     stale_on_error = "6h",
     retry_after = "1m",
-    load_timeout = "5s"
+    load_timeout = "5s",
+    skip(station)
 )]
 async fn observation(station: Station, icao: &str) -> Result<u64, WeatherError> {
     let reading = station.0.readings.fetch_add(1, Ordering::SeqCst) + 1;

@@ -64,7 +64,7 @@ impl Repository {
 }
 
 /// `#[cached]` functions work beside the repository.
-#[cached(key = "{country}")]
+#[cached(key = "{country}", skip(pool))]
 async fn count(pool: &SqlitePool, country: &str) -> sqlx::Result<i64> {
     sqlx::query_scalar("select count(*) from airports where country = $1").bind(country).fetch_one(pool).await
 }

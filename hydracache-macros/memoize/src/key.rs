@@ -8,8 +8,9 @@ use syn::{Error, Expr, Index, Pat, Receiver, Result, Type};
 
 use crate::argument::{self, Argument};
 use crate::options::Options;
-use crate::tokens::{generated, mentions};
+use crate::tokens::generated;
 use crate::types;
+use crate::variables::{check_formats, reads};
 
 /// The library implements its `Key` for tuples up to this length.
 const LONGEST_TUPLE: usize = 4;
@@ -21,6 +22,7 @@ pub(crate) fn of_call(
 ) -> Result<TokenStream> {
     check_receiver(options, receiver)?;
     check_skipped(options, arguments)?;
+    options.receiver.iter().chain(&options.key).try_for_each(check_formats)?;
     let mut parts = Vec::new();
     match &options.receiver {
         Some(Expr::Path(word)) if word.path.is_ident("skip") => {}
@@ -44,7 +46,8 @@ fn belongs_in_key(Argument { name, pattern, .. }: &Argument, options: &Options) 
 }
 
 fn check_receiver(options: &Options, receiver: Option<&Receiver>) -> Result<()> {
-    let uses_self = mentions(&options.key, "self") || options.context.iter().any(|name| name == "self");
+    let uses_self = options.key.as_ref().is_some_and(|key| reads(key, "self"))
+        || options.context.iter().any(|name| name == "self");
     match (receiver, &options.receiver) {
         (Some(receiver), None) if !uses_self => {
             let message = "`self` is not in the key: say what tells instances apart, as in `receiver = self.id`, or write `receiver = skip` if they all give the same results. If the method calls itself with the same `self`, write `context(self)`";
@@ -72,7 +75,7 @@ fn check_is_in_key(Argument { name, pattern, .. }: &Argument, key: &Expr) -> Res
         let message = "`key` cannot use a pattern: give this argument a name, and destructure it in the body";
         return Err(Error::new_spanned(pattern, message));
     }
-    if !mentions(key, &name.unraw().to_string()) {
+    if !reads(key, &name.unraw().to_string()) {
         let message = format!(
             "`{name}` is not in the key: add it, or write `skip({name})` if it does not change the result. If it is the input of a recursion, write `context({name})`"
         );

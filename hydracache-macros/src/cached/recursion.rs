@@ -21,11 +21,6 @@ pub(super) fn calls(tokens: TokenStream, name: &Ident, is_associated: bool, is_h
     })
 }
 
-/// Whether some tokens call `self.name` or `Self::name`.
-pub(super) fn calls_method(tokens: TokenStream, name: &Ident) -> bool {
-    has_name(tokens, name, &|before, after| is_on_self(before) && continues_call(after, false))
-}
-
 /// Whether `name` stands somewhere between tokens that `fit`.
 fn has_name(tokens: TokenStream, name: &Ident, fit: &dyn Fn(&[TokenTree], &[TokenTree]) -> bool) -> bool {
     let tokens: Vec<TokenTree> = tokens.into_iter().collect();

@@ -2,12 +2,11 @@
 //! written twice, under opposite conditions.
 
 use proc_macro2::TokenStream;
-use quote::{ToTokens, quote};
+use quote::quote;
 use syn::parse::Parser;
 use syn::punctuated::Punctuated;
 use syn::{Attribute, ImplItem, ImplItemFn, Meta, Token, parse_quote};
 
-use crate::cached::args::{Args, Receiver};
 use crate::diagnostics::Errors;
 use crate::parsing::fragments::is_punct;
 use crate::parsing::values::mentions;
@@ -49,37 +48,9 @@ fn around_cached(attribute: &Attribute) -> Option<(TokenStream, Punctuated<Meta,
     }
 }
 
-/// Reports the errors of a conditional form, if that form is compiled. `cached` is its attribute, which was
-/// taken from the position `at`.
-///
-/// Up to 0.1.33 the block did not see such an attribute, and those programs must still compile. So an
-/// attribute that may work without the block is put back, and the errors become warnings.
-pub(super) fn refuse(
-    method: &mut ImplItemFn,
-    (at, cached): (usize, Attribute),
-    args: &Args,
-    errors: Errors,
-) -> TokenStream {
-    let may_work_alone =
-        ["name", "handle", "in_impl"].iter().any(|it| mentions(&cached.to_token_stream(), it));
-    let report = if may_work_alone {
-        method.attrs.insert(at, with_receiver(cached, args));
-        errors.into_warnings(&format!("`{}` does not get the options of `#[cached_impl]`", method.sig.ident))
-    } else {
-        errors.into_tokens()
-    };
+/// Reports the errors of a conditional form, if that form is compiled.
+pub(super) fn refuse(method: &ImplItemFn, errors: Errors) -> TokenStream {
+    let errors = errors.into_tokens();
     let conditions = method.attrs.iter().filter(|attribute| attribute.path().is_ident("cfg"));
-    quote!(#(#conditions)* const _: () = { #report };)
-}
-
-/// Adds the receiver of the block, if the key lacks it. Otherwise one instance would get the values of
-/// another.
-fn with_receiver(mut cached: Attribute, args: &Args) -> Attribute {
-    if let (Meta::List(list), Some(Receiver::Expr(receiver)), true) =
-        (&mut cached.meta, &args.receiver, args.inherits_receiver)
-    {
-        let options = &list.tokens;
-        list.tokens = quote!(receiver = #receiver, #options);
-    }
-    cached
+    quote!(#(#conditions)* const _: () = { #errors };)
 }

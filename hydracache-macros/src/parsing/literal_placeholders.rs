@@ -1,30 +1,77 @@
-//! Finds a string such as `"shop:{shop}"` inside an expression, where it is plain text and no template.
+//! Refuses a string such as `"shop:{shop}"` inside an expression, where it is plain text and no template.
 
 use proc_macro2::{Delimiter, Literal, TokenStream, TokenTree};
 use quote::ToTokens;
-use syn::{Expr, Lit};
+use syn::{Expr, Lit, LitStr};
 
+use super::fragments::is_punct;
 use super::template::{self, Piece};
 use super::values::words_of;
+use crate::diagnostics::{Errors, spelled};
 
 /// Methods of `str` whose argument or receiver may have braces on purpose.
 const SEARCHES: [&str; 8] =
     ["replace", "replacen", "contains", "starts_with", "ends_with", "strip_prefix", "strip_suffix", "split"];
 
-/// The first such string of an expression. Its placeholder must begin with one of `variables`, or with a name
-/// of the expression itself: other braces are intended, as in the hash tags of Redis.
-pub(crate) fn first_in(expr: &Expr, variables: &[String]) -> Option<String> {
-    // A string that stands alone is a template. A `macro_rules!` passes it in a group without delimiters.
-    if syn::parse2::<Lit>(expr.to_token_stream()).is_ok() {
-        return None;
+const IF_INTENDED: &str = "if the braces are intended, move the text into a `const`";
+
+/// Refuses such a string in a part of a key. `variables` are the arguments.
+pub(crate) fn refuse_in_key(part: &Expr, variables: &[String], errors: &mut Errors) {
+    if let Some(text) = search(part.to_token_stream(), false, &is_among(part, variables)) {
+        let fix = "write the value itself in its place, or make the string a part of the tuple of `key`";
+        errors.on(&text, format!("{}: {fix}\n{IF_INTENDED}", plain_text(&text)));
     }
-    let tokens = expr.to_token_stream();
-    let mut names = words_of(&tokens);
-    names.extend_from_slice(variables);
-    search(tokens, false, &names)
 }
 
-fn search(tokens: TokenStream, are_arguments: bool, names: &[String]) -> Option<String> {
+/// Refuses such a string in a tag of an attribute.
+pub(crate) fn refuse_in_tag(tag: &Expr, variables: &[String], errors: &mut Errors) {
+    // A string that stands alone is a template. A `macro_rules!` passes it in a group without delimiters.
+    if syn::parse2::<Lit>(tag.to_token_stream()).is_ok() {
+        return;
+    }
+    if let Some(text) = search(tag.to_token_stream(), false, &is_among(tag, variables)) {
+        let fix = format!("write `Tag::from({})`", as_format(&text));
+        errors.on(&text, format!("{}: {fix}\n{IF_INTENDED}", plain_text(&text)));
+    }
+}
+
+/// Refuses such a string in a macro such as `cacheable!`, which has no templates and cannot see the variables
+/// around it.
+pub(crate) fn refuse_in_value(value: &Expr) -> syn::Result<()> {
+    let Some(text) = search(value.to_token_stream(), false, &|_| true) else { return Ok(()) };
+    let what = format!("this macro has no templates, so `{}` is the same text in each call", text.value());
+    Err(syn::Error::new_spanned(&text, format!("{what}: write `{}`\n{IF_INTENDED}", as_format(&text))))
+}
+
+fn plain_text(text: &LitStr) -> String {
+    format!("inside an expression, `{}` is plain text and not a template", text.value())
+}
+
+/// The `format!` that writes a template. It captures only plain names.
+fn as_format(text: &LitStr) -> String {
+    let (mut format, mut values) = (String::new(), String::new());
+    for piece in template::parse_tag(text).unwrap_or_default() {
+        match piece {
+            Piece::Text(plain) => format += &plain.replace('{', "{{").replace('}', "}}"),
+            Piece::Value(name @ Expr::Path(_)) => format.extend(["{", &spelled(&name), "}"]),
+            Piece::Value(value) => {
+                format += "{}";
+                values.extend([", ", &spelled(&value)]);
+            }
+        }
+    }
+    format!("format!({format:?}{values})")
+}
+
+/// Whether a name is `self`, one of `variables`, or a name of the expression itself. Other braces are
+/// intended, as in the hash tags of Redis.
+fn is_among(expr: &Expr, variables: &[String]) -> impl Fn(&str) -> bool + use<> {
+    let names = [&words_of(&expr.to_token_stream())[..], variables].concat();
+    move |name| name == "self" || names.iter().any(|known| known == name)
+}
+
+/// The first string with a placeholder whose first name `is_variable`.
+fn search(tokens: TokenStream, are_arguments: bool, is_variable: &dyn Fn(&str) -> bool) -> Option<LitStr> {
     let tokens: Vec<TokenTree> = tokens.into_iter().collect();
     let parts: Vec<_> = tokens.split(|token| is_punct(token, ',')).filter(|part| !part.is_empty()).collect();
     // With further arguments, the function may fill in the text itself.
@@ -32,16 +79,18 @@ fn search(tokens: TokenStream, are_arguments: bool, names: &[String]) -> Option<
     parts
         .into_iter()
         .filter(|part| !(may_be_filled_in && matches!(part, [TokenTree::Literal(_)])))
-        .find_map(|part| search_part(part, names))
+        .find_map(|part| search_part(part, is_variable))
 }
 
 /// Searches the tokens between two commas.
-fn search_part(tokens: &[TokenTree], names: &[String]) -> Option<String> {
+fn search_part(tokens: &[TokenTree], is_variable: &dyn Fn(&str) -> bool) -> Option<LitStr> {
     let is_searched = tokens.iter().any(is_search);
     tokens.iter().enumerate().find_map(|(at, token)| match token {
-        TokenTree::Literal(literal) if !is_searched => as_template(literal, names),
+        TokenTree::Literal(literal) if !is_searched => as_template(literal, is_variable),
         TokenTree::Group(group) if !reads_braces(&tokens[..at]) => {
-            search(group.stream(), group.delimiter() == Delimiter::Parenthesis, names)
+            // Parentheses after nothing or after an operator are a tuple.
+            let follows_name = tokens[..at].last().is_some_and(|last| !matches!(last, TokenTree::Punct(_)));
+            search(group.stream(), follows_name && group.delimiter() == Delimiter::Parenthesis, is_variable)
         }
         _ => None,
     })
@@ -56,21 +105,17 @@ fn reads_braces(before: &[TokenTree]) -> bool {
     }
 }
 
-fn as_template(literal: &Literal, names: &[String]) -> Option<String> {
+fn as_template(literal: &Literal, is_variable: &dyn Fn(&str) -> bool) -> Option<LitStr> {
     let Lit::Str(text) = Lit::new(literal.clone()) else { return None };
     let is_known = |piece: &Piece| match piece {
         Piece::Value(value) => {
-            words_of(&value.to_token_stream()).first().is_some_and(|root| names.contains(root))
+            words_of(&value.to_token_stream()).first().is_some_and(|root| is_variable(root))
         }
         Piece::Text(_) => false,
     };
-    if template::parse(&text).ok()?.iter().any(is_known) { Some(text.value()) } else { None }
+    if template::parse_tag(&text).ok()?.iter().any(is_known) { Some(text) } else { None }
 }
 
 fn is_search(token: &TokenTree) -> bool {
     matches!(token, TokenTree::Ident(name) if SEARCHES.iter().any(|search| name == search))
-}
-
-fn is_punct(token: &TokenTree, wanted: char) -> bool {
-    matches!(token, TokenTree::Punct(punct) if punct.as_char() == wanted)
 }

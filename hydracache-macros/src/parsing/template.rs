@@ -17,6 +17,13 @@ pub(crate) enum Piece {
     Value(Expr),
 }
 
+impl Piece {
+    /// The expression of a placeholder.
+    pub(crate) fn into_value(self) -> Option<Expr> {
+        if let Self::Value(expr) = self { Some(expr) } else { None }
+    }
+}
+
 /// Splits a template into its pieces. Errors point to the placeholder where the compiler supports that.
 pub(crate) fn parse(literal: &LitStr) -> syn::Result<Vec<Piece>> {
     pieces(literal, Casts::Refused)
@@ -43,8 +50,7 @@ pub(crate) fn has_self_placeholder(expr: &Expr) -> bool {
     }
 }
 
-/// A key has no casts, because two arguments could then share an entry. A closure has none, because a string
-/// with a cast has always been plain text there.
+/// A key has no casts, because two arguments could then share an entry.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Casts {
     Allowed,

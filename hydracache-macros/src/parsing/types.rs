@@ -227,16 +227,6 @@ pub(crate) fn is_number_or_text(ty: &Type) -> bool {
     }
 }
 
-/// The characters in the text of an integer type. `None` for other types.
-pub(crate) fn number_characters(ty: &Type) -> Option<&'static str> {
-    match ty {
-        Type::Reference(reference) => number_characters(&reference.elem),
-        _ if is_one_of(ty, "u8 u16 u32 u64 u128 usize") => Some("0123456789"),
-        _ if is_one_of(ty, "i8 i16 i32 i64 i128 isize") => Some("-0123456789"),
-        _ => None,
-    }
-}
-
 /// Whether a type is surely `Clone`.
 pub(crate) fn is_clone(ty: &Type) -> bool {
     is_copy(ty) || is_one_of(ty, "String")

@@ -67,12 +67,6 @@ pub(crate) fn ungrouped(expr: Expr) -> Expr {
     }
 }
 
-/// Whether an expression contains a name. A template contains those of its placeholders.
-pub(crate) fn uses_name(expr: &Expr, name: &str) -> bool {
-    let text = quote!(#expr).to_string();
-    text.split(|c: char| !c.is_alphanumeric() && c != '_').any(|word| word == name)
-}
-
 /// Whether a word is among the [`words`] of some tokens.
 pub(crate) fn mentions(tokens: &TokenStream, word: &str) -> bool {
     words_of(tokens).iter().any(|found| found == word.trim_start_matches("r#"))

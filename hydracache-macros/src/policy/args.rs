@@ -10,9 +10,14 @@ use super::values::{Entity, read_jitter, read_preset, read_string, read_switch, 
 use super::{Kind, call};
 use crate::diagnostics::Errors;
 use crate::parsing::duration_value::DurationValue;
+use crate::parsing::literal_placeholders::refuse_in_value;
 use crate::parsing::options::{Accepted, Given, read_list};
 use crate::parsing::shared_options::read_crate;
 use crate::parsing::values::read_expression;
+
+/// The options whose values become a key or a tag.
+const IN_KEYS_AND_TAGS: [&str; 7] =
+    ["id", "collection", "key", "tag", "collection_tag", "global_tag", "tags"];
 
 const REPEATABLE: [&str; 3] = ["tag", "collection_tag", "global_tag"];
 
@@ -109,6 +114,11 @@ impl Policy {
         option.read_equals(input)?;
         let string = || read_string(input, &option.takes("a string or an expression"));
         let expression = |what: &str| read_expression(input, &option.takes(what));
+        if IN_KEYS_AND_TAGS.contains(&option.name)
+            && let Ok(value) = input.fork().parse()
+        {
+            refuse_in_value(&value)?;
+        }
         match option.name {
             "name" => self.name = Some(string()?),
             "preset" => self.preset = Some(read_preset(&option, input)?),

@@ -8,31 +8,31 @@ use hydracache::{Runtime, cached};
 
 use crate::support::{Desk, isolated, settle};
 
-#[cached(name = "adoption.owns", key = "{id}")]
+#[cached(name = "adoption.owns", key = "{id}", skip(desk))]
 async fn owns(desk: Arc<Desk>, id: u64) -> Result<u64, String> {
     desk.load(&[id]).await.map_err(|_| "down".to_owned())?;
     Ok(id)
 }
 
-#[cached(name = "adoption.plain", key = "{id}")]
+#[cached(name = "adoption.plain", key = "{id}", skip(desk))]
 async fn plain(desk: Desk, id: u64) -> Option<String> {
     desk.load(&[id]).await.ok()?;
     Some(Runtime::current().default_cache().name().to_owned())
 }
 
-#[cached(name = "adoption.borrows", key = "{id}")]
+#[cached(name = "adoption.borrows", key = "{id}", skip(desk))]
 async fn borrows(desk: &Desk, id: u64) -> u64 {
     desk.load(&[id]).await.unwrap();
     id
 }
 
-#[cached(name = "adoption.declines", key = "{id}", adopt = false)]
+#[cached(name = "adoption.declines", key = "{id}", adopt = false, skip(desk))]
 async fn declines(desk: Desk, id: u64) -> u64 {
     desk.load(&[id]).await.unwrap();
     id
 }
 
-#[cached(name = "adoption.stays", key = "{id}")]
+#[cached(name = "adoption.stays", key = "{id}", skip(desk))]
 async fn stays(desk: Desk, id: u64) -> u64 {
     let kept = Rc::new(id);
     desk.load(&[id]).await.unwrap();
@@ -95,7 +95,7 @@ async fn a_load_that_borrows_or_is_not_send_or_opted_out_ends_with_its_caller() 
     .await;
 }
 
-#[cached(name = "adoption.recursive", key = "{id}")]
+#[cached(name = "adoption.recursive", key = "{id}", skip(desk))]
 async fn recursive(desk: Desk, id: u64) -> u64 {
     desk.load(&[id]).await.unwrap();
     if id == 0 { 0 } else { Box::pin(recursive(desk, id - 1)).await + 1 }

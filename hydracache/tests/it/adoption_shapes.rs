@@ -18,44 +18,44 @@ async fn pass(gate: &Semaphore) {
     gate.acquire().await.unwrap().forget();
 }
 
-#[cached(name = "adopting.owned", key = "{id}")]
+#[cached(name = "adopting.owned", key = "{id}", skip(gate))]
 async fn owned(gate: Gate, id: u64) -> Result<u64, String> {
     pass(&gate).await;
     Ok(id)
 }
 
-#[cached(name = "adopting.plain", key = "{id}")]
+#[cached(name = "adopting.plain", key = "{id}", skip(gate))]
 async fn plain(gate: Gate, id: u64) -> u64 {
     pass(&gate).await;
     id
 }
 
-#[cached(name = "adopting.borrowed", key = "{id}")]
+#[cached(name = "adopting.borrowed", key = "{id}", skip(gate))]
 async fn borrowed(gate: &Semaphore, id: u64) -> u64 {
     pass(gate).await;
     id
 }
 
-#[cached(name = "adopting.refused", key = "{id}", adopt = false)]
+#[cached(name = "adopting.refused", key = "{id}", adopt = false, skip(gate))]
 async fn refused(gate: Gate, id: u64) -> u64 {
     pass(&gate).await;
     id
 }
 
-#[cached(name = "adopting.of_one_thread", key = "{id}")]
+#[cached(name = "adopting.of_one_thread", key = "{id}", skip(gate))]
 async fn of_one_thread(gate: Gate, id: u64) -> u64 {
     let local = Rc::new(Cell::new(id));
     pass(&gate).await;
     local.get()
 }
 
-#[cached(name = "adopting.shown", key = "{id}")]
+#[cached(name = "adopting.shown", key = "{id}", skip(gate))]
 async fn shown(gate: Gate, id: u64) -> hydracache::Cached<u64> {
     pass(&gate).await;
     id.into()
 }
 
-#[cached(name = "adopting.rates", key = "{id}")]
+#[cached(name = "adopting.rates", key = "{id}", skip(gate))]
 async fn rates(gate: Gate, id: u64) -> u64 {
     pass(&gate).await;
     let rates = [id];
@@ -64,7 +64,7 @@ async fn rates(gate: Gate, id: u64) -> u64 {
 }
 
 /// Only the last level waits.
-#[cached(name = "adopting.crawl", key = "{level}")]
+#[cached(name = "adopting.crawl", key = "{level}", skip(gate))]
 async fn crawl(gate: Gate, level: u64) -> u64 {
     if level > 0 {
         return Box::pin(crawl(gate, level - 1)).await;

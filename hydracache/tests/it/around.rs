@@ -80,7 +80,7 @@ async fn the_namespace_of_a_function_can_be_used_as_a_typed_cache() {
     .await;
 }
 
-#[cached(name = "around.chosen", cache = cache, key = "{id}")]
+#[cached(name = "around.chosen", cache = cache, key = "{id}", skip(cache))]
 fn chosen(cache: &HydraCache, id: u64) -> u64 {
     id
 }

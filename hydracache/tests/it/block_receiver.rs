@@ -1,6 +1,4 @@
-//! The `receiver` of a block is part of every key, whatever the `key` of a method says.
-
-#![forbid(deprecated)]
+//! The `receiver` of a block starts every key, whatever the `key` of a method says.
 
 use std::collections::HashMap;
 
@@ -64,9 +62,6 @@ methods! { self, id, path;
     serialized(key = Serialized(&(self.region, id, path))),
     ignoring_case(key = (IgnoreCase(&self.account), id, path)),
     own_type(key = Place { account: self.account.clone(), id }, skip(path)),
-    format_with_a_number(key = format!("{}-{id}", self.account), skip(path)),
-    format_with_a_text(key = format!("{}-{path}", self.account), skip(id)),
-    format_without_a_separator(key = format!("{}{id}", self.account), skip(path)),
     format_that_cuts(key = format!("{:.1}", self.account), skip(id, path)),
 }
 
@@ -94,22 +89,21 @@ fn two_receivers_never_share_an_entry() {
 }
 
 #[test]
-fn keys_that_contain_the_receiver_are_those_of_earlier_releases() {
+fn the_receiver_comes_first_also_if_the_key_repeats_it() {
     let client = Client::new("ida");
     let keys = isolated_sync(|| {
         [
             Client::template_cache().key(&client, 7, "x"),
             Client::template_with_the_receiver_cache().key(&client, 7, "x"),
             Client::tuple_with_the_receiver_cache().key(&client, 7, "x"),
-            Client::format_with_a_number_cache().key(&client, 7),
             Client::shared_cache().key(&client),
         ]
     });
     let keys = keys.each_ref().map(|key| key.as_str().split_once(':').unwrap().1);
-    assert_eq!(keys, ["ida:7:x", "ida-7:x", "ida:7:x", "ida-7", "north"]);
+    assert_eq!(keys, ["ida:7:x", "ida:ida-7:x", "ida:ida:7:x", "north"]);
 }
 
-#[cached_impl(name = "block_receiver.cures", receiver = self.account)]
+#[cached_impl(name = "block_receiver.own", receiver = self.account)]
 impl Client {
     #[cached(receiver = skip, key = self.region)]
     fn shared(&self) -> String {
@@ -128,7 +122,7 @@ impl Client {
 }
 
 #[test]
-fn both_fixes_that_the_warning_names_work() {
+fn a_method_can_replace_or_skip_the_receiver() {
     isolated_sync(|| {
         let [ida, tom] = ["ida", "tom"].map(Client::new);
         assert_eq!([ida.shared(), tom.shared(), ida.own(), tom.own()], ["ida", "ida", "ida", "tom"]);
@@ -143,7 +137,7 @@ struct Session(&'static str);
 
 #[cached_impl(name = "block_receiver.session", receiver = self.account())]
 impl Session {
-    #[cached(key = self.0)]
+    #[cached(receiver = self.0)]
     fn account(&self) -> usize {
         self.0.len()
     }
@@ -155,181 +149,32 @@ impl Session {
 }
 
 #[test]
-fn the_method_that_computes_the_receiver_does_not_call_itself() {
+fn the_method_that_computes_the_receiver_has_its_own() {
     assert_eq!(isolated_sync(|| ["ida", "anna"].map(|login| Session(login).order(7))), [307, 407]);
 }
 
-struct Shop {
-    tenant: u64,
-    zone: u8,
-}
+struct Shop(u64);
 
-#[cached_impl(name = "block_receiver.shop", receiver = (self.tenant, Self::plan(self), user))]
+#[cached_impl(name = "block_receiver.shop", receiver = (self.0, user))]
 impl Shop {
-    /// Gets only the first part of the receiver.
-    #[cached(key = self.zone)]
-    fn plan(&self) -> u64 {
-        self.tenant
-    }
-
-    #[cached(key = self.zone)]
+    #[cached(key = "price")]
     fn price(&self, user: u64) -> u64 {
-        self.tenant + user
+        self.0 + user
     }
 
     #[cached(bulk = users, entries = Self::price(self, *users))]
     fn prices(&self, users: &[u64]) -> HashMap<u64, u64> {
-        users.iter().map(|user| (*user, self.tenant + user)).collect()
+        users.iter().map(|user| (*user, self.0 + user)).collect()
     }
 }
 
 #[test]
-fn a_method_gets_the_parts_of_the_receiver_that_it_can_evaluate() {
+fn a_receiver_can_use_an_argument_and_holds_for_shared_entries() {
     isolated_sync(|| {
-        let shops = [1, 2].map(|tenant| Shop { tenant, zone: 0 });
-        assert_eq!(shops.each_ref().map(Shop::plan), [1, 2]);
-        assert_eq!(shops.each_ref().map(|shop| shop.prices(&[10])[&10]), [11, 12]);
-        assert_eq!(Shop::price_cache().peek(&shops[1], 10), Some(12));
+        assert_eq!([Shop(10).price(1), Shop(10).price(2), Shop(20).price(1)], [11, 12, 21]);
+        assert_eq!(Shop(30).prices(&[1]), HashMap::from([(1, 31)]));
+        assert_eq!(Shop::price_cache().peek(&Shop(30), 1), Some(31));
     });
-}
-
-struct Login {
-    name: &'static str,
-    region: u64,
-}
-
-#[cached_impl(name = "block_receiver.login", receiver = (self.tenant(), self.plan(), self.region))]
-impl Login {
-    #[cached(key = self.name)]
-    fn tenant(&self) -> u64 {
-        self.region + 10
-    }
-
-    #[cached(key = self.name)]
-    fn plan(&self) -> u64 {
-        self.region + 100
-    }
-
-    #[cached]
-    fn quota(&self) -> u64 {
-        self.tenant() + self.plan()
-    }
-}
-
-#[test]
-fn methods_that_compute_the_receiver_together_do_not_call_each_other() {
-    assert_eq!(isolated_sync(|| [1, 2].map(|region| Login { name: "ida", region }.quota())), [112, 114]);
-}
-
-struct Branch {
-    tenant: String,
-    /// Only its text is a key.
-    host: std::fmt::Error,
-    zone: u8,
-}
-
-#[cached_impl(name = "block_receiver.branch", receiver = Some((&self.tenant, self.zone as char, self.host.to_string(), user)))]
-impl Branch {
-    #[cached(key = self.zone)]
-    fn plan(&self) -> String {
-        self.tenant.clone()
-    }
-}
-
-#[cached_impl(name = "block_receiver.template", receiver = ("{self.tenant}-x", self.zone, user))]
-impl Branch {
-    #[cached(key = self.zone)]
-    fn owner(&self) -> String {
-        self.tenant.clone()
-    }
-}
-
-#[test]
-fn a_nested_receiver_keeps_the_parts_that_the_method_can_evaluate() {
-    let branches =
-        ["north", "south"].map(|tenant| Branch { tenant: tenant.to_owned(), host: std::fmt::Error, zone: 0 });
-    assert_eq!(isolated_sync(|| branches.each_ref().map(Branch::plan)), ["north", "south"]);
-    assert_eq!(isolated_sync(|| branches.each_ref().map(Branch::owner)), ["north", "south"]);
-}
-
-#[derive(Clone, Copy, KeySegment)]
-struct Scope {
-    tenant: u8,
-    team: Option<u8>,
-    user: u8,
-}
-
-/// A key only through `Serialized` or as text.
-#[derive(serde::Serialize)]
-struct Settings(u8);
-
-impl std::fmt::Display for Settings {
-    fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        self.0.fmt(formatter)
-    }
-}
-
-struct Office {
-    base: Scope,
-    settings: Settings,
-    zone: u8,
-}
-
-/// A block for each receiver. Its method lacks `user`, and returns the tenant that it ran for.
-macro_rules! blocks {
-    ($this:ident; $($name:ident($($receiver:tt)*),)*) => {
-        $(#[cached_impl(name = "block_receiver.office", receiver = $($receiver)*)]
-        impl Office {
-            #[cached(key = $this.zone)]
-            fn $name(&$this) -> u8 {
-                $this.base.tenant
-            }
-        })*
-
-        const BLOCKS: &[(&str, fn(&Office) -> u8)] = &[$((stringify!($name), Office::$name)),*];
-    };
-}
-
-blocks! { self;
-    beside_none(Scope { tenant: self.base.tenant, team: None, user }),
-    beside_a_default(Scope { tenant: self.base.tenant, team: Default::default(), user }),
-    with_a_base(Scope { user: self.zone, ..self.base }),
-    with_a_base_and_the_argument(Scope { user, ..self.base }),
-    serialized(Serialized(&(&self.settings, user))),
-    formatted(format!("{}:{user}", self.base.tenant)),
-    ignoring_case((self.base.tenant, IgnoreCase(user))),
-    formatted_with_options(format!("{:03}:{user}", self.base.tenant)),
-    displayed(format!("{}:{user}", self.settings)),
-    converted(Scope { tenant: 0, team: self.base.tenant.into(), user }),
-    in_a_closure(user.unwrap_or_else(|| self.base.tenant)),
-    passed_to_the_argument(user.wrapping_add(self.base.tenant)),
-}
-
-#[test]
-fn each_form_of_receiver_tells_instances_apart() {
-    let offices = [1, 2].map(|tenant| Office {
-        base: Scope { tenant, team: None, user: 0 },
-        settings: Settings(tenant),
-        zone: 0,
-    });
-    for (name, method) in BLOCKS {
-        assert_eq!(isolated_sync(|| offices.each_ref().map(method)), [1, 2], "{name}");
-    }
-}
-
-struct Host(&'static str);
-
-#[cached_impl(name = "block_receiver.host", receiver = self.as_str())]
-impl Host {
-    #[cached(key = self.0)]
-    fn as_str(&self) -> String {
-        self.0.to_uppercase()
-    }
-}
-
-#[test]
-fn a_cached_method_with_the_name_of_a_conversion_does_not_call_itself() {
-    assert_eq!(isolated_sync(|| Host("ida").as_str()), "IDA");
 }
 
 struct Member(u8);

@@ -8,28 +8,28 @@ use hydracache::{Runtime, cached, cached_impl};
 
 use crate::support::{Desk, Down, isolated, isolated_sync};
 
-#[cached(name = "bulk.user", key = "user:{id}", tags = ["users", "user:{id}"])]
+#[cached(name = "bulk.user", key = "user:{id}", tags = ["users", "user:{id}"], skip(desk))]
 async fn user(desk: &Desk, id: u64) -> Result<u64, Down> {
     desk.load(&[id]).await?;
     Ok(id * 10)
 }
 
 /// Users exist only below id 100.
-#[cached(name = "bulk.users", bulk = ids, entries = user(*ids))]
+#[cached(name = "bulk.users", bulk = ids, entries = user(*ids), skip(desk))]
 async fn users(desk: &Desk, ids: &[u64]) -> Result<HashMap<u64, u64>, Down> {
     desk.load(ids).await?;
     Ok(ids.iter().filter(|id| **id < 100).map(|id| (*id, id * 10)).collect())
 }
 
 /// Returns the rows in reverse order.
-#[cached(name = "bulk.listed", bulk = ids, by = |value| value / 10, key = "{ids}")]
+#[cached(name = "bulk.listed", bulk = ids, by = |value| value / 10, key = "{ids}", skip(desk))]
 async fn listed(desk: &Desk, ids: Vec<u64>) -> Result<Vec<u64>, Down> {
     desk.load(&ids).await?;
     Ok(ids.into_iter().rev().map(|id| id * 10).collect())
 }
 
 /// Also returns neighbouring ids. For 50 it returns only a neighbour.
-#[cached(name = "bulk.generous", bulk = ids, key = "{ids}", tags = ["generous:{ids}"])]
+#[cached(name = "bulk.generous", bulk = ids, key = "{ids}", tags = ["generous:{ids}"], skip(desk))]
 async fn generous(desk: &Desk, ids: &[u64]) -> BTreeMap<u64, u64> {
     desk.load(ids).await.unwrap();
     ids.iter().flat_map(|id| [*id, id + 1000]).filter(|id| *id != 50).map(|id| (id, id * 10)).collect()

@@ -59,53 +59,25 @@ fn the_receiver_the_ttl_and_the_tags_of_the_block_apply() {
     assert_eq!([orders.off(), orders.off()], [9, 10]);
 }
 
-struct Earlier(AtomicU64, u8);
-
-// The tag of the block needs an `id`. In 0.1.33, `count` did not get that tag, and compiled.
-#[expect(deprecated, reason = "the block warns that its options do not apply")]
-mod conflict {
-    use hydracache::{cached, cached_impl};
-
-    use super::{Earlier, SeqCst};
-
-    #[cached_impl(receiver = self.1, tags = ["order:{id}"])]
-    impl Earlier {
-        #[cfg_attr(test, cached(name = "cfg_attr.count", receiver = skip))]
-        pub(super) fn count(&self) -> u64 {
-            self.0.fetch_add(1, SeqCst)
-        }
-
-        #[cfg_attr(test, cached(name = "cfg_attr.account", key = self.1 / 10))]
-        pub(super) fn account(&self) -> u8 {
-            self.1
-        }
-
-        #[cfg_attr(test, cached(name = "cfg_attr.inbox", key = page))]
-        pub(super) fn inbox(&self, page: u8) -> u8 {
-            self.1 + page
-        }
-    }
-}
+struct Counter(AtomicU64);
 
 #[cached_impl]
-impl Earlier {
+impl Counter {
     #[memoize]
     fn double(n: u64) -> u64 {
         2 * n
     }
 
     #[cfg_attr(test, cached(receiver = skip))]
-    fn sum(&self) -> u64 {
+    fn next(&self) -> u64 {
         self.0.fetch_add(1, SeqCst)
     }
 }
 
 #[test]
-fn programs_of_earlier_releases_keep_working() {
+fn a_conditional_method_works_next_to_a_memoized_one() {
     let _scope = runtime_over(HydraCache::local().build()).enter();
-    let earlier = Earlier(AtomicU64::new(0), 1);
-    assert_eq!([earlier.account(), Earlier(AtomicU64::new(0), 2).account()], [1, 2]);
-    assert_eq!([earlier.inbox(10), Earlier(AtomicU64::new(0), 2).inbox(10)], [11, 12]);
-    assert_eq!([earlier.count(), earlier.count(), earlier.sum(), earlier.sum()], [0, 0, 1, 1]);
-    assert_eq!((Earlier::double(2), Earlier::double_cache().stats().loads), (4, 1));
+    let counter = Counter(AtomicU64::new(0));
+    assert_eq!([counter.next(), counter.next()], [0, 0]);
+    assert_eq!((Counter::double(2), Counter::double_cache().stats().loads), (4, 1));
 }

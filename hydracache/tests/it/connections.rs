@@ -39,7 +39,7 @@ async fn checked(conn: &mut impl InTransaction, id: u32) -> Result<bool, String>
     Ok(conn.is_in_transaction())
 }
 
-#[cached(bulk = ids, entries = stock(*ids))]
+#[cached(bulk = ids, entries = stock(*ids), skip(conn))]
 fn stocks(conn: &mut Conn, ids: &[u32]) -> HashMap<u32, u32> {
     ids.iter().map(|id| (*id, conn.row)).collect()
 }

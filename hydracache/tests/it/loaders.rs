@@ -9,7 +9,7 @@ use hydracache::{Error, ErrorKind, HydraCache, Runtime, cached, cached_impl};
 
 use crate::support::{Desk, Down};
 
-#[cached(name = "loaders.find", key = "{id}", loader)]
+#[cached(name = "loaders.find", key = "{id}", loader, skip(desk))]
 async fn find(desk: &Desk, id: u64) -> Result<String, Down> {
     desk.load(&[id]).await?;
     Ok(format!("found {id}"))

@@ -26,6 +26,7 @@ mod deadlines;
 mod defaults;
 mod draining;
 mod draining_refreshes;
+mod drawn_keys;
 mod entangled;
 mod entities;
 mod entity_values;

@@ -9,7 +9,7 @@ use crate::support::{Desk, Down, isolated};
 /// How many calls run at a time.
 const AT_ONCE: usize = 16;
 
-#[cached(name = "many.row", key = "{id}")]
+#[cached(name = "many.row", key = "{id}", skip(desk))]
 async fn row(desk: &Desk, id: u64) -> Result<u64, Down> {
     desk.load(&[id]).await?;
     if id % 10 == 9 { Err(Down) } else { Ok(id * 10) }

@@ -48,17 +48,24 @@ impl Source {
     }
 }
 
-#[cached(name = "queue.price", key = "{id}", ttl = "10s", stale_while_revalidate = "1h")]
+#[cached(name = "queue.price", key = "{id}", ttl = "10s", stale_while_revalidate = "1h", skip(source))]
 async fn price(source: Arc<Source>, id: u64) -> Result<Instant, String> {
     source.query(id).await
 }
 
-#[cached(name = "queue.gauge", key = "{id}", ttl = "1m", refresh_ahead = "20s")]
+#[cached(name = "queue.gauge", key = "{id}", ttl = "1m", refresh_ahead = "20s", skip(source))]
 async fn gauge(source: Arc<Source>, id: u64) -> Result<Instant, String> {
     source.query(id).await
 }
 
-#[cached(name = "queue.soft", key = "{id}", ttl = "1m", stale_on_error = "1h", soft_timeout = "10ms")]
+#[cached(
+    name = "queue.soft",
+    key = "{id}",
+    ttl = "1m",
+    stale_on_error = "1h",
+    soft_timeout = "10ms",
+    skip(source)
+)]
 async fn soft(source: Arc<Source>, id: u64) -> Result<Instant, String> {
     source.query(id).await
 }
@@ -159,7 +166,13 @@ fn keys_that_are_read_again_pass_those_of_an_export() {
 
 #[test]
 fn the_most_read_key_and_the_longest_waiting_one_take_turns() {
-    #[cached(name = "queue.ordered", key = "{id}", ttl = "10s", stale_while_revalidate = "1h")]
+    #[cached(
+        name = "queue.ordered",
+        key = "{id}",
+        ttl = "10s",
+        stale_while_revalidate = "1h",
+        skip(started, answer)
+    )]
     fn ordered(id: u8, started: mpsc::Sender<u8>, answer: Arc<Mutex<()>>) -> u8 {
         started.send(id).unwrap();
         drop(answer.lock());
@@ -261,7 +274,13 @@ fn a_source_that_hangs_gets_eight_loads_and_all_keys_recover() {
 
 #[test]
 fn a_blocking_key_that_hangs_takes_two_threads() {
-    #[cached(name = "queue.status", key = "{host}", ttl = "10s", stale_while_revalidate = "1h")]
+    #[cached(
+        name = "queue.status",
+        key = "{host}",
+        ttl = "10s",
+        stale_while_revalidate = "1h",
+        skip(asked, answer)
+    )]
     fn status(host: u8, asked: mpsc::Sender<u8>, answer: Arc<Mutex<()>>) -> u8 {
         asked.send(host).unwrap();
         drop(answer.lock());

@@ -60,7 +60,7 @@ impl Rates {
     }
 }
 
-#[cached(name = "renewing.free", key = "{currency}", ttl = "10s", refresh_ahead = "2s")]
+#[cached(name = "renewing.free", key = "{currency}", ttl = "10s", refresh_ahead = "2s", skip(rates))]
 async fn free(rates: &Rates, currency: &str) -> u64 {
     let _ = currency;
     rates.read().unwrap()
@@ -140,7 +140,13 @@ async fn arguments_by_value_are_moved_into_the_refresh() {
     .await;
 }
 
-#[cached(name = "renewing.blocking", key = "{currency}", ttl = "10s", refresh_ahead = "2s")]
+#[cached(
+    name = "renewing.blocking",
+    key = "{currency}",
+    ttl = "10s",
+    refresh_ahead = "2s",
+    skip(rates, done)
+)]
 fn blocking(rates: &Rates, done: &std::sync::mpsc::SyncSender<u64>, currency: &str) -> u64 {
     let _ = currency;
     let rate = rates.read().unwrap();
@@ -325,7 +331,7 @@ fn tag_of(currency: &str) -> String {
     format!("rate:{currency}")
 }
 
-#[cached(name = "renewing.tagged", key = "{currency}", tags = [tag_of(currency)], ttl = "10s", refresh_ahead = "2s")]
+#[cached(name = "renewing.tagged", key = "{currency}", tags = [tag_of(currency)], ttl = "10s", refresh_ahead = "2s", skip(rates))]
 async fn tagged(rates: &Rates, currency: &str) -> u64 {
     let _ = currency;
     rates.read().unwrap()
@@ -373,7 +379,13 @@ async fn without_a_ttl_none_is_cached_for_30_seconds() {
     .await;
 }
 
-#[cached(name = "renewing.without_a_thread", key = "{currency}", ttl = "10s", refresh_ahead = "5s")]
+#[cached(
+    name = "renewing.without_a_thread",
+    key = "{currency}",
+    ttl = "10s",
+    refresh_ahead = "5s",
+    skip(rates)
+)]
 fn without_a_thread(rates: &Rates, currency: &str) -> u64 {
     let _ = currency;
     rates.read().unwrap()

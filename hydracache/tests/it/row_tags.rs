@@ -140,17 +140,10 @@ fn of_argument(result: &[u64]) -> Vec<u64> {
     vec![99]
 }
 
-#[cached(tags = |_| ["f:{id as i64}"])]
-fn cast_in_closure(id: u64) -> u64 {
-    id
-}
-
 #[hydracache::test]
-async fn an_argument_called_result_and_a_cast_in_a_closure_keep_their_meaning() {
+async fn an_argument_called_result_keeps_its_meaning() {
     let is_cached = || of_argument::peek(&[1, 2]).is_some();
     assert_tags(async || of_argument(&[1, 2]), is_cached, &["size:2", "id:2"], &["size:1", "id:99"]).await;
-    let is_cached = || cast_in_closure::peek(1).is_some();
-    assert_tags(async || cast_in_closure(1), is_cached, &["f:{id as i64}"], &["f:1"]).await;
 }
 
 #[cached(tags = ["box:{boxed as i8}", "arc:{shared as i8}", "cow:{borrowed as i8}"])]

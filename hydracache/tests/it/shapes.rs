@@ -162,7 +162,7 @@ async fn a_method_of_a_generic_impl_is_cached() {
 }
 
 runs!(GENERIC);
-#[cached(name = "shapes.generic", key = "{id}")]
+#[cached(name = "shapes.generic", key = "{id}", skip(make))]
 async fn generic<T, const N: usize>(id: u64, make: impl Fn(u64) -> T) -> Result<Vec<T>, String>
 where
     T: Clone + Serialize + DeserializeOwned + Send + Sync + 'static,
@@ -251,7 +251,7 @@ fn a_memory_only_value_needs_no_serde_traits() {
 }
 
 runs!(CHOSEN);
-#[cached(name = "shapes.chosen", cache = cache, key = "{id}", handle = none, crate = hydracache)]
+#[cached(name = "shapes.chosen", cache = cache, key = "{id}", handle = none, crate = hydracache, skip(cache))]
 async fn chosen(cache: &HydraCache, id: u32) -> Result<u32, std::num::ParseIntError> {
     Ok(run(&CHOSEN) + id)
 }

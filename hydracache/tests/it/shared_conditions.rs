@@ -19,12 +19,12 @@ async fn load(desk: &Desk, ids: &[u64]) -> HashMap<u64, u64> {
     ids.iter().map(|id| (*id, *id)).collect()
 }
 
-#[cached(bulk = ids, entries = price(*ids))]
+#[cached(bulk = ids, entries = price(*ids), skip(desk))]
 async fn prices(desk: &Desk, ids: &[u64]) -> HashMap<u64, u64> {
     load(desk, ids).await
 }
 
-#[cached(bulk = ids, batch, entries = price(*ids))]
+#[cached(bulk = ids, batch, entries = price(*ids), skip(desk))]
 async fn merged_prices(desk: &Desk, ids: &[u64]) -> HashMap<u64, u64> {
     load(desk, ids).await
 }
@@ -86,7 +86,7 @@ impl Shop {
         id
     }
 
-    #[cached(bulk = ids, entries = Self::stock(*ids))]
+    #[cached(bulk = ids, entries = Self::stock(*ids), receiver = skip)]
     async fn stocks(&self, ids: &[u64]) -> HashMap<u64, u64> {
         load(&self.desk, ids).await
     }
@@ -149,7 +149,7 @@ async fn waiting_page(id: u64) -> u64 {
     id
 }
 
-#[cached(bulk = ids, entries = page(*ids))]
+#[cached(bulk = ids, entries = page(*ids), skip(desk))]
 async fn pages(desk: &Desk, ids: &[u64]) -> HashMap<u64, u64> {
     load(desk, ids).await
 }

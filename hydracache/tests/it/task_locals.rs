@@ -72,17 +72,17 @@ fn after_refresh(context: Context) -> &'static str {
     if context == Context::Carried { "acme 2" } else { "acme 1" }
 }
 
-#[cached(key = (tenant(), request.id), ttl = "10s", refresh_ahead = "2s")]
+#[cached(key = (tenant(), request.id), ttl = "10s", refresh_ahead = "2s", skip(table))]
 async fn ahead(table: &Table, request: NotClone) -> String {
     table.read()
 }
 
-#[cached(key = ("row:{id}", scoped(name), id), ttl = "5s", stale_while_revalidate = "1h")]
+#[cached(key = ("row:{id}", scoped(name), id), ttl = "5s", stale_while_revalidate = "1h", skip(table))]
 fn blocking(table: &Table, id: u64, name: &str) -> String {
     table.read()
 }
 
-#[cached(key = TENANT.get(), ttl = "10s", refresh_ahead = "2s")]
+#[cached(key = TENANT.get(), ttl = "10s", refresh_ahead = "2s", skip(table))]
 async fn panics_elsewhere(table: &Table) -> String {
     table.read()
 }
@@ -110,7 +110,7 @@ fn a_refresh_runs_only_where_its_key_is_the_same() {
     });
 }
 
-#[cached(key = (str::to_lowercase(name), rest), ttl = "10s", refresh_ahead = "2s")]
+#[cached(key = (str::to_lowercase(name), rest), ttl = "10s", refresh_ahead = "2s", skip(table))]
 async fn without_context(table: &Table, name: &str, rest: &str) -> String {
     table.read()
 }
@@ -129,7 +129,7 @@ fn scoped_id(request: &NotClone) -> String {
     scoped(&request.id.to_string())
 }
 
-#[cached(key = scoped_id(&request), ttl = "10s", refresh_ahead = "2s")]
+#[cached(key = scoped_id(&request), ttl = "10s", refresh_ahead = "2s", skip(table))]
 async fn unchecked(table: &Table, request: NotClone) -> String {
     table.read()
 }
@@ -144,13 +144,13 @@ fn a_key_that_cannot_be_checked_is_not_refreshed() {
     });
 }
 
-#[cached(key = (tenant(), id))]
+#[cached(key = (tenant(), id), skip(desk))]
 async fn owns(desk: Desk, id: u64) -> String {
     desk.load(&[id]).await.unwrap();
     tenant().to_owned()
 }
 
-#[cached(key = scoped(name), adopt = "clone")]
+#[cached(key = scoped(name), adopt = "clone", skip(desk))]
 async fn clones(desk: &Desk, name: &str) -> String {
     desk.load(&[]).await.unwrap();
     tenant().to_owned()

@@ -41,7 +41,7 @@ impl Table {
     }
 }
 
-#[cached(name = "writes.get", key = "user:{id}", tags = ["team:blue"])]
+#[cached(name = "writes.get", key = "user:{id}", tags = ["team:blue"], skip(table))]
 async fn get(table: &Table, id: u64) -> Option<User> {
     table.rows.lock().unwrap().get(&id).cloned()
 }
@@ -254,7 +254,7 @@ async fn a_method_can_have_several_invalidates_attributes() {
     .await;
 }
 
-#[cached(name = "writes.row", key = "{id}", tags = ["rows", "row:{id}"])]
+#[cached(name = "writes.row", key = "{id}", tags = ["rows", "row:{id}"], skip(table))]
 async fn row(table: &Table, id: u64) -> User {
     table.rows.lock().unwrap()[&id].clone()
 }
@@ -350,7 +350,7 @@ impl Drop for Bomb {
     }
 }
 
-#[cached(name = "writes.bomb", key = "{id}", memory_only)]
+#[cached(name = "writes.bomb", key = "{id}", memory_only, skip(armed))]
 async fn bomb(id: u32, armed: Arc<std::sync::atomic::AtomicBool>) -> Bomb {
     let _ = id;
     Bomb(armed)

@@ -200,7 +200,7 @@ fn an_invalid_setting_is_refused_with_its_cure() {
 
 #[test]
 fn racing_readers_get_nothing_that_was_invalidated() {
-    #[cached(name = "raced", max_capacity = 2, key = "{id}")]
+    #[cached(name = "raced", max_capacity = 2, key = "{id}", skip(source))]
     fn row(id: u64, source: &AtomicU64) -> u64 {
         source.load(SeqCst)
     }

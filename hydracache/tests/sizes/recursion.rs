@@ -66,7 +66,7 @@ fn functions_that_call_each_other_keep_their_states() {
 
 #[test]
 fn an_invalidation_reaches_a_state_that_was_evicted() {
-    #[cached(independent, key = "{n}", tags = ["step:{n}"])]
+    #[cached(independent, key = "{n}", tags = ["step:{n}"], skip(source, change))]
     fn step(n: u64, source: &AtomicU64, change: fn()) -> u64 {
         if n > 0 {
             return source.load(SeqCst);

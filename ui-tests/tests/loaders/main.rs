@@ -31,13 +31,13 @@ impl Mailer for Db {
     }
 }
 
-#[cached(name = "plain", key = "{tenant}:{name}", loader)]
+#[cached(name = "plain", key = "{tenant}:{name}", loader, skip(db))]
 async fn plain(db: &Db, tenant: Tenant, name: &str) -> Result<String, std::io::Error> {
     tokio::task::yield_now().await;
     Ok(format!("{} {} {name}", db.0, tenant.0))
 }
 
-#[cached(name = "given", key = (ids,), loader)]
+#[cached(name = "given", key = (ids,), loader, skip(shared, borrowed, pool, mailer))]
 async fn given(
     shared: Arc<Db>,
     borrowed: &Arc<Db>,
@@ -76,7 +76,7 @@ trait Find {
 
 #[cached_impl(name = "orders")]
 impl Orders {
-    #[cached(key = (tenant, id), skip(trace), ttl = "30s", loader)]
+    #[cached(key = (tenant, id), skip(trace), ttl = "30s", loader, receiver = skip)]
     async fn find(&self, tenant: Tenant, id: u64, trace: &Db) -> Result<Option<String>, std::io::Error> {
         tokio::task::yield_now().await;
         Ok(Some(format!("{} {} {id} {}", self.region, tenant.0, trace.0)))

@@ -27,17 +27,17 @@ async fn by_call(id: u64) -> u64 {
     id
 }
 
-#[cached(cache = cache, key = "{id}")]
+#[cached(cache = cache, key = "{id}", skip(cache))]
 fn by_argument(cache: HydraCache, id: u64) -> u64 {
     id + u64::from(cache.name().is_empty())
 }
 
-#[cached(cache = state.1, key = "{id}")]
+#[cached(cache = state.1, key = "{id}", skip(state))]
 fn by_field(state: &(u64, HydraCache), id: u64) -> u64 {
     id + state.0
 }
 
-#[cached(cache = cache, key = "{id}")]
+#[cached(cache = cache, key = "{id}", skip(cache))]
 fn by_pattern((cache, id): (&HydraCache, u64)) -> u64 {
     let _ = cache;
     id

@@ -1,7 +1,7 @@
 //! Arguments that only a format string names.
 use hydracache::prelude::*;
 
-#[cached(name = "found", key = format!("{kind}/{id:0width$}"), tags = [format!("kind:{kind}")])]
+#[cached(name = "found", key = (format!("{kind}/"), format!("{id:03}"), width), tags = [format!("kind:{kind}")])]
 fn found(kind: &str, id: u32, width: usize) -> u32 {
     id
 }
@@ -19,7 +19,7 @@ fn save() -> String {
 #[test]
 fn runs() {
     crate::isolated(|| {
-        assert_eq!(found::key("a", 1, 3).as_str(), "found@0:a/001");
+        assert_eq!(found::key("a", 1, 3).as_str(), "found@0:a/:001:3");
         assert_eq!((found("a", 1, 3), length("a".into()), length("bc".into())), (1, 1, 2));
         save();
         assert_eq!(

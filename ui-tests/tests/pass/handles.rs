@@ -4,7 +4,7 @@
 
 use hydracache::{Source, cached};
 
-#[cached(name = "users.get", key = "user:{id}", tags = ["region:{region}"], skip(region))]
+#[cached(name = "users.get", key = "user:{id}", tags = ["region:{region}"], skip(region, _db))]
 async fn get_user(_db: &str, id: u64, region: &str) -> Result<String, std::num::ParseIntError> {
     Ok(format!("{id}{region}"))
 }

@@ -9,12 +9,12 @@ fn sync(id: impl KeySegment + Copy + Into<u64>, make: impl FnOnce(u64) -> u64) -
     make(id.into())
 }
 
-#[cached(key = "{id}")]
+#[cached(key = "{id}", skip(make))]
 async fn awaited<F: Future<Output = u64>>(id: u64, make: impl FnOnce(u64) -> F) -> Result<u64, String> {
     Ok(make(id).await)
 }
 
-#[cached(key = "{id}")]
+#[cached(key = "{id}", skip(make, boxed))]
 async fn pointed(
     id: u64,
     make: &(dyn Fn(u64) -> u64 + Sync),

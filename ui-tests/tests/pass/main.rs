@@ -28,7 +28,6 @@ pub mod function_made_by_a_macro;
 pub mod handles;
 pub mod impl_trait_arguments;
 pub mod key_arguments;
-pub mod left_out_arguments;
 pub mod library_style;
 pub mod lifetimes_and_bounds;
 pub mod macro_fragments;
@@ -95,8 +94,11 @@ pub mod cached_impl {
     pub mod where_clauses;
 }
 
+pub mod intended_braces;
+
 pub mod cures {
     pub mod async_trait;
+    pub mod inputs;
     pub mod keys;
     pub mod transactions;
 }

@@ -8,7 +8,7 @@ use hydracache::{cached, cached_impl, load_each, warm};
 
 struct Db;
 
-#[cached(key = "{id}", skip(trace))]
+#[cached(key = "{id}", skip(trace, db))]
 async fn name(db: &Db, id: u64, trace: String) -> Result<String, io::Error> {
     let _ = (db, trace);
     if id == 0 { Err(io::Error::other("none")) } else { Ok(id.to_string()) }

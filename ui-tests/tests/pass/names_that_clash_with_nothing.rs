@@ -27,7 +27,7 @@ fn locals(
     __key + __value + __site + __miss + __request + __loader + __probe
 }
 
-#[cached(name = "patterns", key = "{__draft}:{__settings}")]
+#[cached(name = "patterns", key = "{__draft}:{__settings}", skip(__hydracache_argument_1))]
 fn patterns((__draft, __settings): (u64, u64), __hydracache_argument_1: u64) -> u64 {
     __draft + __settings + __hydracache_argument_1
 }

@@ -17,7 +17,7 @@ fn total(
 mod strict {
     use hydracache::prelude::*;
 
-    #[cached(key = "{first}")]
+    #[cached(key = "{first}", skip(_second))]
     pub fn pattern((first, _second): (u32, u32)) -> u32 {
         first
     }

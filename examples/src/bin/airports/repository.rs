@@ -94,7 +94,7 @@ impl Airports {
     /// Finds many airports with one query for all that are not cached. Shares the entries of `airport`.
     ///
     /// The map contains `None` for unknown codes, so that they are cached too.
-    #[cached(bulk = codes, entries = Self::airport(codes))]
+    #[cached(bulk = codes, entries = Self::airport(codes), receiver = skip)]
     pub(crate) async fn by_code(
         &self,
         codes: &[String],

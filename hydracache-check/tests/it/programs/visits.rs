@@ -68,12 +68,12 @@ fn by_two_fields(call: &Call) -> Result<(), ()> {
     body("by_two_fields")
 }
 
-#[cached(key = hmac("", &format!("{PEPPER}:{token}")))]
+#[cached(key = hmac("", &format!("pepper:{token}")))]
 fn by_capture(token: &str) -> Result<(), ()> {
     body("by_capture")
 }
 
-#[cached(key = format!("{site}:{token}"))]
+#[cached(key = (site, format!("token:{token}")))]
 fn readable(site: u8, token: &str) -> Result<(), ()> {
     body("readable")
 }
@@ -95,7 +95,7 @@ fn by_current_call() -> Result<(), ()> {
 
 /// The compiler prints such a block on several lines.
 #[cached(key = {
-    let token_with_salt_and_pepper = format!("{PEPPER}:{token}");
+    let token_with_salt_and_pepper = PEPPER.to_owned() + &format!(":{token}");
     hmac("a constant that makes the block long", &token_with_salt_and_pepper)
 })]
 fn by_long_block(token: &str) -> Result<(), ()> {

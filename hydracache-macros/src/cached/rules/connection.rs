@@ -24,9 +24,7 @@ pub(super) fn check(args: &Args, signature: &Signature, errors: &mut Errors) {
 
 fn check_exclusive(args: &Args, argument: &Argument, errors: &mut Errors) {
     let name = &argument.name;
-    // With `entries`, the other function says what the key is.
-    let is_skipped = args.skip.contains(name) || args.entries.is_some();
-    if !is_skipped || argument.pattern.is_some() {
+    if !args.skips(name) || argument.pattern.is_some() {
         let of_connection = match argument.pattern {
             None => format!("add `skip({name})`"),
             Some(_) => "give it a name, and add that to `skip(..)`".to_owned(),

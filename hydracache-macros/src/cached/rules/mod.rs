@@ -3,7 +3,9 @@
 mod bulk;
 mod connection;
 mod function;
+pub(crate) mod inputs;
 mod loader;
+pub(crate) mod placeholders;
 pub(crate) mod refresh;
 
 use super::args::{Adopt, Args, Handle, Returns, Tags, TierOnly};
@@ -121,15 +123,6 @@ fn check_skip(args: &Args, signature: &Signature, errors: &mut Errors) {
 }
 
 fn check_method(args: &Args, signature: &Signature, errors: &mut Errors) {
-    let has_key = args.span_of("key").is_some() || args.span_of("entries").is_some();
-    let skips_self = args.skip.iter().any(|skipped| skipped == "self");
-    if args.span_of("receiver").is_none() && !has_key && !skips_self {
-        errors.at(
-            signature.span(),
-            "the cache key does not say whether `self` matters: add `receiver = skip` if all instances return the same, \
-             or an expression that tells them apart, such as `receiver = self.tenant`",
-        );
-    }
     if signature.owner.is_some() {
         return;
     }

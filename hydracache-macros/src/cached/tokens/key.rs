@@ -5,13 +5,14 @@ use proc_macro2::{Span, TokenStream};
 use quote::{ToTokens, quote, quote_spanned};
 use syn::ext::IdentExt;
 use syn::spanned::Spanned;
-use syn::{Expr, ExprLit, Ident, Lit};
+use syn::{Expr, Ident};
 
 use super::by_reference::by_reference;
 use super::context::reads_context;
 use super::runtime_at;
 use super::uses::Uses;
-use crate::cached::args::{Args, Receiver};
+use crate::cached::args::Args;
+use crate::cached::key_parts::KeyPart;
 use crate::cached::signature::{Argument, Signature};
 use crate::diagnostics::{Errors, generated, respanned};
 use crate::parsing::template::{self, Piece};
@@ -187,28 +188,13 @@ pub(crate) fn of_function(args: &Args, signature: &Signature, errors: &mut Error
     for name in signature.const_parameters() {
         segments.value(quote!(&#name), name.span());
     }
-    match &args.receiver {
-        // As plain text, `"{self.region}"` would be the same for all instances.
-        Some(Receiver::Expr(expr @ Expr::Tuple(tuple))) if template::has_self_placeholder(expr) => {
-            tuple.elems.iter().for_each(|part| segments.part(part, errors));
-        }
-        Some(Receiver::Expr(expr)) => segments.expr(expr),
-        Some(Receiver::Skip) | None => {}
+    for part in args.receiver_parts() {
+        segments.part(part, errors);
     }
-    match &args.key {
-        None => {
-            for (at, argument) in signature.arguments.iter().enumerate() {
-                if args.skip.iter().any(|skipped| argument.has_name(skipped)) {
-                    continue;
-                }
-                let name = &argument.name;
-                (segments.written.uses.arguments[at], segments.written.whole[at]) = (true, true);
-                segments.show(&format!("{{{}}}", argument.name_texts().join(",")));
-                segments.value(quote!(#name), argument.ty.span());
-            }
-        }
-        Some(Expr::Tuple(tuple)) => tuple.elems.iter().for_each(|part| segments.part(part, errors)),
-        Some(part) => segments.part(part, errors),
+    if args.key.is_some() {
+        args.key_parts().into_iter().for_each(|part| segments.part(part, errors));
+    } else {
+        (0..signature.arguments.len()).for_each(|at| segments.argument(at, args));
     }
     segments.unnamed_types();
     segments.written
@@ -308,14 +294,29 @@ impl<'a> Segments<'a> {
         }
     }
 
-    /// Adds one part of the option `key`. A string is always a template.
-    fn part(&mut self, part: &Expr, errors: &mut Errors) {
+    /// Adds an argument to the default key. Of a pattern, `skip` leaves out only the names that it has.
+    fn argument(&mut self, at: usize, args: &Args) {
+        let argument = &self.signature.arguments[at];
+        if !argument.names().iter().any(|name| args.skips(name)) {
+            let name = &argument.name;
+            (self.written.uses.arguments[at], self.written.whole[at]) = (true, true);
+            self.show(&format!("{{{}}}", argument.name_texts().join(",")));
+            return self.value(quote!(#name), argument.ty.span());
+        }
+        for name in argument.names().iter().filter(|name| !args.skips(name)) {
+            self.written.uses.arguments[at] = true;
+            self.show(&format!("{{{}}}", name.unraw()));
+            self.value(quote!(#name), name.span());
+        }
+    }
+
+    fn part(&mut self, part: KeyPart<'_>, errors: &mut Errors) {
         match part {
-            Expr::Lit(ExprLit { lit: Lit::Str(literal), .. }) => {
+            KeyPart::Template(text) => {
                 self.separate();
-                self.template(literal, errors);
+                self.template(text, errors);
             }
-            expr => self.expr(expr),
+            KeyPart::Expr(expr) => self.expr(expr),
         }
     }
 

@@ -3,13 +3,13 @@
 use super::*;
 
 mod accounts {
-    #[hydracache::cached(key = "{id}", ttl = "1h")]
+    #[hydracache::cached(key = "{id}", ttl = "1h", skip(source))]
     pub(super) fn get(source: &super::Source, id: u64) -> u64 {
         source.read()
     }
 }
 
-#[cached(key = "{id}", ttl = "1h")]
+#[cached(key = "{id}", ttl = "1h", skip(source))]
 fn get(source: &Source, id: u64) -> u64 {
     source.read()
 }
@@ -36,7 +36,7 @@ async fn the_target_of_a_write_must_not_be_stale_although_a_nearer_function_has_
                            another of its tags (60 more)"
 )]
 async fn only_the_likeliest_tags_are_suggested() {
-    #[cached(key = "{last}", tags = |_| (35..100).map(|id| format!("line:{id}")))]
+    #[cached(key = "{last}", tags = |_| (35..100).map(|id| format!("line:{id}")), skip(source))]
     fn lines(source: &Source, last: u64) -> u64 {
         source.read()
     }

@@ -46,12 +46,12 @@ struct Row {
     version: u64,
 }
 
-#[cached(name = "audited.row", key = "{id}", tags = ["audited:{id}"], ttl = "1h")]
+#[cached(name = "audited.row", key = "{id}", tags = ["audited:{id}"], ttl = "1h", skip(source))]
 fn row(source: &Source, id: u64) -> Row {
     Row { id, version: source.read() }
 }
 
-#[cached(key = "{id}")]
+#[cached(key = "{id}", skip(source))]
 fn outer(source: &Source, id: u64) -> u64 {
     row(source, id).version
 }

@@ -18,7 +18,7 @@ async fn by_argument(desk: &Desk, tenant: u64, ids: &[u64]) -> HashMap<u64, u64>
     of_tenant(desk, tenant, ids).await
 }
 
-#[cached(name = "batching.by_expression", bulk = ids, batch, key = format!("{ids}@{tenant}"), skip(desk))]
+#[cached(name = "batching.by_expression", bulk = ids, batch, key = (format!("{ids}@"), tenant), skip(desk))]
 async fn by_expression(desk: &Desk, tenant: u64, ids: &[u64]) -> HashMap<u64, u64> {
     of_tenant(desk, tenant, ids).await
 }
@@ -28,7 +28,7 @@ async fn single(tenant: u64, id: u64) -> u64 {
     tenant + id
 }
 
-#[cached(name = "batching.by_entries", bulk = ids, batch, entries = single(tenant, *ids))]
+#[cached(name = "batching.by_entries", bulk = ids, batch, entries = single(tenant, *ids), skip(desk))]
 async fn by_entries(desk: &Desk, tenant: u64, ids: &[u64]) -> HashMap<u64, u64> {
     of_tenant(desk, tenant, ids).await
 }

@@ -6,19 +6,19 @@ use hydracache::{HydraCache, cached};
 
 use super::{World, cache};
 
-#[cached(key = "{id}", tags = ["row:{id}", "author:{id}"])]
+#[cached(key = "{id}", tags = ["row:{id}", "author:{id}"], skip(world))]
 fn row(world: &World, id: u64) -> u64 {
     world.read()
 }
 
 /// The newest version among 1,000 rows.
-#[cached(key = "{number}")]
+#[cached(key = "{number}", skip(world))]
 fn list(world: &World, number: u64) -> u64 {
     world.page((0..1_000).map(|at| row(world, 1_000 * number + at)).max().unwrap())
 }
 
 /// Reads the first `lists` lists through `levels` further loaders.
-#[cached(key = "{lists}:{levels}")]
+#[cached(key = "{lists}:{levels}", skip(world))]
 fn report(world: &World, lists: u64, levels: u64) -> u64 {
     let of_lists = || (0..lists).map(|number| list(world, number)).max().unwrap();
     world.page(if levels == 0 { of_lists() } else { report(world, lists, levels - 1) })

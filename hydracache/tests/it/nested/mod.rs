@@ -51,17 +51,17 @@ fn cache() -> HydraCache {
     Runtime::current().default_cache().clone()
 }
 
-#[cached(key = "{id}", tags = ["member:{id}"])]
+#[cached(key = "{id}", tags = ["member:{id}"], skip(world))]
 fn member(world: &World, id: u64) -> u64 {
     world.read()
 }
 
-#[cached(key = "{id}", cache = &world.other)]
+#[cached(key = "{id}", cache = &world.other, skip(world))]
 fn card(world: &World, id: u64) -> u64 {
     member(world, id)
 }
 
-#[cached(key = "{id}")]
+#[cached(key = "{id}", skip(world))]
 async fn page(world: &World, id: u64) -> u64 {
     world.page(card(world, id))
 }
@@ -122,7 +122,7 @@ async fn other_changes_and_evictions_leave_the_outer_entry() {
     assert_eq!(card(&world, 1), 1);
 }
 
-#[cached(key = "{id}", when = false, tags = |_| ["late"])]
+#[cached(key = "{id}", when = false, tags = |_| ["late"], skip(world))]
 async fn bypassed(world: &World, id: u64) -> u64 {
     world.read()
 }
@@ -132,7 +132,7 @@ async fn guarded(world: &World, id: Option<u64>) -> u64 {
     world.read()
 }
 
-#[cached(key = "{id}")]
+#[cached(key = "{id}", skip(world))]
 async fn failing(world: &World, id: u64) -> Result<(), u64> {
     Err(member(world, id))
 }
@@ -142,7 +142,7 @@ async fn cards(world: &World, ids: &[u64]) -> HashMap<u64, u64> {
     ids.iter().map(|&id| (id, member(world, id))).collect()
 }
 
-#[cached(key = "{way}")]
+#[cached(key = "{way}", skip(world))]
 async fn through(world: &World, way: &str) -> u64 {
     world.page(match way {
         "bypass" => bypassed(world, 1).await,

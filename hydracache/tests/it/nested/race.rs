@@ -8,12 +8,12 @@ use hydracache::{Runtime, cached};
 
 use super::{CHANGES, World, card, member};
 
-#[cached(key = "{id}")]
+#[cached(key = "{id}", skip(world))]
 fn top(world: &World, id: u64) -> u64 {
     world.page(card(world, id))
 }
 
-#[cached(key = "{level}", tags = ["member:1"], independent)]
+#[cached(key = "{level}", tags = ["member:1"], independent, skip(world))]
 fn tagged(world: &World, level: u8) -> u64 {
     world.page(if level == 0 { member(world, 1) } else { tagged(world, level - 1) })
 }

@@ -4,7 +4,7 @@ use hydracache::{Runtime, cached};
 
 use super::{World, member};
 
-#[cached(key = "{node}")]
+#[cached(key = "{node}", skip(world))]
 fn sum(world: &World, node: u64) -> u64 {
     world.page(if node >= 128 { world.read() } else { sum(world, 2 * node) + sum(world, 2 * node + 1) })
 }
@@ -19,7 +19,7 @@ async fn a_changed_leaf_loads_only_the_nodes_above_it() {
 }
 
 /// Returns the oldest version that it has seen. Another thread changes the leaf after each read.
-#[cached(key = "{n}")]
+#[cached(key = "{n}", skip(world))]
 fn oldest(world: &World, n: u64) -> u64 {
     assert!(world.page(world.pages()) < 2_000, "exponential");
     if n > 1 {
@@ -42,7 +42,7 @@ async fn a_leaf_that_keeps_changing_takes_no_exponential_time() {
 }
 
 /// Another thread invalidates all levels whenever one of them begins.
-#[cached(tags = ["steps"], key = "{n}")]
+#[cached(tags = ["steps"], key = "{n}", skip(cache))]
 async fn steps(n: u64, cache: &hydracache::HydraCache) -> u64 {
     std::thread::scope(|scope| _ = scope.spawn(|| cache.invalidate_tag("steps").fire()));
     tokio::task::yield_now().await;

@@ -64,7 +64,7 @@ fn the_settings_make_a_function_independent() {
     });
 }
 
-#[cached(key = "{blocks}")]
+#[cached(key = "{blocks}", skip(world))]
 async fn spawning(world: &Shared, blocks: bool) -> u64 {
     let same = world.clone();
     let task = if blocks {

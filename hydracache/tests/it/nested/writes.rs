@@ -21,7 +21,7 @@ async fn a_loader_that_puts_a_key_is_stored_only_if_it_was_absent() {
     assert_eq!([visit(3).await, visit(1).await], [301, 102]);
 }
 
-#[cached(key = "{until}")]
+#[cached(key = "{until}", skip(world))]
 fn touch(world: &World, until: u64) -> u64 {
     let seen = member(world, 1);
     if seen < until {

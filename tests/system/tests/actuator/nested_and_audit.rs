@@ -9,7 +9,7 @@ use serde_json::json;
 
 use super::client::{Client, Shelf, Shop, price};
 
-#[cached(name = "shop.total", key = "total:{count}")]
+#[cached(name = "shop.total", key = "total:{count}", skip(shop))]
 async fn total(shop: &Shop, count: u64) -> bool {
     for id in 7..7 + count {
         let _ = price(shop, id).await;

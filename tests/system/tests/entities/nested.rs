@@ -76,7 +76,7 @@ impl Cities {
     }
 }
 
-#[cached(key = (how as u8, id))]
+#[cached(key = (how as u8, id), skip(cities))]
 async fn sign(cities: &Cities, how: Read, id: i64) -> String {
     cities.find(how, id).await.map_or_else(String::new, |city| city.name.to_uppercase())
 }

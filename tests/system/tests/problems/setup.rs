@@ -51,45 +51,6 @@ struct Page<T> {
     items: Vec<T>,
 }
 
-pub(crate) async fn constant_key(cured: bool) -> Runtime {
-    struct Request {
-        path: &'static str,
-    }
-    #[cached(key = "String")]
-    fn planted_respond(request: &Request) -> String {
-        request.path.to_owned()
-    }
-    #[cached(key = "{request.path}")]
-    fn respond(request: &Request) -> String {
-        request.path.to_owned()
-    }
-
-    let call = if cured { respond } else { planted_respond };
-    assert_eq!(call(&Request { path: "/ada" }) != call(&Request { path: "/grace" }), cured);
-    Runtime::current()
-}
-
-pub(crate) async fn secret_outside_key(cured: bool) -> Runtime {
-    struct Password(&'static str);
-    fn digest(password: &Password) -> u64 {
-        static KEY: std::sync::LazyLock<std::hash::RandomState> = std::sync::LazyLock::new(Default::default);
-        std::hash::BuildHasher::hash_one(&*KEY, password.0)
-    }
-    #[cached(key = "{user}")]
-    fn planted_is_valid(user: &str, password: &Password) -> bool {
-        password.0 == user
-    }
-    #[cached(key = (user, digest(password)))]
-    fn is_valid(user: &str, password: &Password) -> bool {
-        password.0 == user
-    }
-
-    let call = if cured { is_valid } else { planted_is_valid };
-    assert!(call("ada", &Password("ada")));
-    assert_eq!(call("ada", &Password("wrong")), !cured);
-    Runtime::current()
-}
-
 pub(crate) async fn value_before_write(cured: bool) -> Runtime {
     #[cached]
     fn revision() -> u64 {
@@ -109,28 +70,6 @@ pub(crate) async fn value_before_write(cured: bool) -> Runtime {
     let write = if cured { save } else { planted_save };
     write(&mut revision());
     assert_eq!(revision::peek(), if cured { Some(1) } else { None });
-    Runtime::current()
-}
-
-pub(crate) async fn literal_placeholder(cured: bool) -> Runtime {
-    #[cached(tags = |_| std::iter::once(Tag::from("shop:{shop}")))]
-    fn planted_orders(shop: u64) -> u64 {
-        read()
-    }
-    #[cached(tags = |_| std::iter::once(Tag::entity("shop", shop)))]
-    fn orders(shop: u64) -> u64 {
-        read()
-    }
-    #[cached(tags = |_| std::iter::once(Tag::from(format!("shop:{shop}"))))]
-    fn formatted_orders(shop: u64) -> u64 {
-        read()
-    }
-    #[invalidates(tags = ["shop:{shop}"])]
-    fn place(shop: u64) {}
-
-    let call = if cured { orders } else { planted_orders };
-    assert_eq!(is_reached(|| call(5), || place(5)), cured);
-    assert!(is_reached(|| formatted_orders(5), || place(5)));
     Runtime::current()
 }
 

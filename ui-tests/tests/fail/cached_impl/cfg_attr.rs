@@ -1,5 +1,3 @@
-#![deny(deprecated)]
-
 use hydracache::{cached, cached_impl};
 
 struct Orders;
@@ -7,7 +5,7 @@ struct Orders;
 #[cached_impl(receiver = skip, tags = ["order:{id}"])]
 impl Orders {
     #[cfg_attr(all(), cached(name = "orders.count", receiver = skip))]
-    fn works_without_the_block(&self) -> u64 {
+    fn lacks_the_id_of_the_tag(&self) -> u64 {
         0
     }
 

@@ -26,7 +26,7 @@ fn texts(texts: &::std::vec::Vec<String>) -> ::std::vec::Vec<String> {
     texts.iter().map(|text| text.to_uppercase()).collect()
 }
 
-#[cached(name = "generic", bulk = ids, key = "{ids}")]
+#[cached(name = "generic", bulk = ids, key = "{ids}", skip(make))]
 async fn generic<T>(ids: &[u64], make: fn(u64) -> T) -> HashMap<u64, T>
 where
     T: Clone + Send + Sync + serde::Serialize + serde::de::DeserializeOwned + 'static,

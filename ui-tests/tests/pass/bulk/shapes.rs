@@ -21,13 +21,13 @@ fn user(id: u64) -> User {
 
 struct Db;
 
-#[cached(name = "users.one", key = "user:{id}", tags = ["users", "user:{id}"], ttl = "5m")]
+#[cached(name = "users.one", key = "user:{id}", tags = ["users", "user:{id}"], ttl = "5m", skip(db))]
 async fn get_user(db: &Db, id: u64) -> Result<User, io::Error> {
     let _ = db;
     Ok(user(id))
 }
 
-#[cached(bulk = ids, entries = get_user(*ids))]
+#[cached(bulk = ids, entries = get_user(*ids), skip(db))]
 async fn get_users(db: &Db, ids: &[u64]) -> Result<HashMap<u64, User>, io::Error> {
     let _ = db;
     tokio::task::yield_now().await;

@@ -14,7 +14,7 @@ struct Receipt {
     user: User,
 }
 
-#[cached(key = "{id}", tags = ["region:{region}"], skip(region))]
+#[cached(key = "{id}", tags = ["region:{region}"], skip(region, _db))]
 async fn get(_db: &str, id: u64, region: &str) -> Result<User, String> {
     Ok(User { id, name: region.to_owned() })
 }

@@ -23,7 +23,7 @@ fn blocking(path: &Path, id: u64, text: &String) -> String {
     format!("{}{id}{text}", path.display())
 }
 
-#[cached(ttl = "5m", refresh_ahead = "1m", key = "{ticket.0}")]
+#[cached(ttl = "5m", refresh_ahead = "1m", key = "{ticket.0}", skip(shared))]
 async fn by_value(ticket: Ticket, shared: Arc<dyn Fn(u64) -> u64 + Send + Sync>) -> u64 {
     shared(ticket.0)
 }

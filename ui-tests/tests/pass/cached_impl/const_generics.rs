@@ -13,7 +13,7 @@ impl<const WIDTH: usize, const HEIGHT: usize> Grid<WIDTH, HEIGHT> {
         WIDTH * HEIGHT
     }
 
-    #[cached(key = "{WIDTH}x{HEIGHT}:{at}", tags = ["width:{WIDTH}"])]
+    #[cached(key = "{WIDTH}x{HEIGHT}:{at}", tags = ["width:{WIDTH}"], receiver = skip)]
     pub async fn row<const SCALE: usize>(&self, at: usize) -> Vec<usize> {
         vec![at * SCALE; WIDTH]
     }

@@ -24,7 +24,7 @@ impl Shop {
         format!("{}/{id}", self.tenant)
     }
 
-    #[cached(key = "{id}")]
+    #[cached(key = "{id}", skip(trace, log), receiver = skip)]
     fn traced(&self, id: u64, trace: &impl Display, log: &dyn Fn(&str)) -> Option<u64> {
         log(&trace.to_string());
         Some(self.tenant + id)

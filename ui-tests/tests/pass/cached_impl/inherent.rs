@@ -19,7 +19,7 @@ impl Orders {
         Self { tenant }
     }
 
-    #[cached(key = (tenant, id), refresh_ahead = "1m", skip(trace))]
+    #[cached(key = (tenant, id), refresh_ahead = "1m", skip(trace), receiver = skip)]
     pub async fn find(&self, tenant: u32, id: u64, trace: &str) -> Found {
         Ok((id < Self::LIMIT).then(|| format!("{}/{tenant}/{id} {trace}", self.tenant)))
     }

@@ -32,7 +32,7 @@ pub mod orders {
         /// # Errors
         ///
         /// None.
-        #[cached(key = (tenant, id), refresh_ahead = "1m", tags = ["orders"])]
+        #[cached(key = (tenant, id), refresh_ahead = "1m", tags = ["orders"], skip(_trace), receiver = skip)]
         pub async fn find(&self, tenant: u32, id: u64, _trace: &str) -> Result<Option<u64>, std::io::Error> {
             Ok(Some(u64::from(tenant) + id))
         }

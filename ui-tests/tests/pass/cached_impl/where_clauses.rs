@@ -38,7 +38,7 @@ where
         format!("{} {:?}", self.0.row(id), self.0.row(id))
     }
 
-    #[cached(receiver = skip, key = "{id}")]
+    #[cached(receiver = skip, key = "{id}", skip(label))]
     pub async fn labelled<L>(&self, id: u64, label: L) -> Result<String, std::io::Error>
     where
         L: Into<String> + Clone + Send + 'static,

@@ -7,13 +7,13 @@ struct Db;
 #[derive(Hash, KeySegment)]
 struct Tenant(u32);
 
-#[cached(key = "invoice:{tenant}:{id}")]
+#[cached(key = "invoice:{tenant}:{id}", skip(db))]
 async fn in_the_key(db: &Db, tenant: u32, id: u64) -> u64 {
     let _ = db;
     u64::from(tenant) + id
 }
 
-#[cached(key = "invoice:{id}", skip(trace))]
+#[cached(key = "invoice:{id}", skip(trace, db))]
 async fn skipped(db: &Db, trace: u32, id: u64) -> u64 {
     let _ = (db, trace);
     id

@@ -14,7 +14,7 @@ struct User {
 mod users {
     use hydracache::cached;
 
-    #[cached(key = "{id}", tags = ["team:{id}"])]
+    #[cached(key = "{id}", tags = ["team:{id}"], skip(_db))]
     pub async fn get(_db: &str, id: u64) -> Result<u64, String> {
         Ok(id)
     }
