@@ -27,6 +27,7 @@ impl<'a> KeyPart<'a> {
     pub(crate) fn spelled(&self) -> String {
         match self {
             Self::Template(text) => text.to_token_stream().to_string(),
+            Self::Expr(Expr::Unary(unary)) => spelled(&unary.op) + &spelled(&unary.expr),
             Self::Expr(expr) => spelled(expr),
         }
     }

@@ -1,3 +1,5 @@
+#![allow(unused_variables)]
+
 mod session_beside_a_key {
     struct Session;
 

@@ -1,3 +1,5 @@
+#![allow(unused_variables)]
+
 mod in_a_key {
     #[hydracache::cached(key = "page:{path}".to_owned())]
     fn page(path: &str) -> u8 {

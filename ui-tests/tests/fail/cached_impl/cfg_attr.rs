@@ -1,4 +1,4 @@
-use hydracache::{cached, cached_impl};
+use hydracache::cached_impl;
 
 struct Orders;
 
