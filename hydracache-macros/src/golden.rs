@@ -17,6 +17,7 @@ fn compare(name: &str, expanded: &TokenStream) {
     let mut printer = Printer::default();
     printer.print(expanded.clone());
     let shown = format!("// {} tokens\n{}\n", count(expanded.clone()), printer.text.trim_end());
+    assert!(!shown.contains("compile_error"), "{shown}");
     compare_text(name, &shown.replace(env!("CARGO_PKG_VERSION"), "VERSION"));
 }
 
@@ -181,6 +182,7 @@ fn an_async_function_with_a_result_and_two_tags() {
     let attribute = quote!(
         name = "users.get",
         key = "user:{id}",
+        skip(db),
         tags = ["users", "user:{id}"],
         ttl = "5m",
         crate = ::hydracache
@@ -236,6 +238,7 @@ fn a_method_without_the_block() {
 fn a_function_that_refreshes() {
     let attribute = quote!(
         key = "{currency}",
+        skip(bank),
         ttl = "60s",
         refresh_ahead = "20%",
         stale_on_error = "1h",
@@ -277,7 +280,7 @@ fn a_key_that_may_read_a_task_local() {
 
 #[test]
 fn a_loader() {
-    let attribute = quote!(name = "users.get", key = "{id}", loader, crate = ::hydracache);
+    let attribute = quote!(name = "users.get", key = "{id}", skip(db), loader, crate = ::hydracache);
     let item = quote! {
         async fn get_user(db: &Db, id: u64) -> Result<User, DbError> {
             db.query_user(id).await
@@ -288,7 +291,7 @@ fn a_loader() {
 
 #[test]
 fn a_function_of_many_keys() {
-    let attribute = quote!(bulk = ids, entries = get_user(*ids), crate = ::hydracache);
+    let attribute = quote!(bulk = ids, entries = get_user(*ids), skip(db), crate = ::hydracache);
     let item = quote! {
         async fn get_users(db: &Db, ids: &[u64]) -> Result<HashMap<u64, User>, DbError> {
             db.query_users(ids).await

@@ -66,7 +66,7 @@ async fn their_user(cache: &Other, id: u32, row: u32) -> Result<u32, Error> {
 }
 
 #[cached(
-    cache = cache, key = "user:{id}", skip(row), tags = ["user:{id}"], ttl = "60s", crate = ::hydracache
+    cache = cache, key = "user:{id}", skip(cache, row), tags = ["user:{id}"], ttl = "60s", crate = ::hydracache
 )]
 async fn our_user(cache: &HydraCache, id: u32, row: u32) -> Result<u32, Error> {
     Ok(row)

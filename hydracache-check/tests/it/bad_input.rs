@@ -34,7 +34,8 @@ fn utf_16_is_read_and_a_latin_1_comment_is_harmless() {
     let project = Project::of(&[]);
     std::fs::write(project.path().join("1.sql"), b"-- caf\xe9\ncreate table a (b)").unwrap();
     assert_eq!(failures(project.with_club()), "");
-    let utf_16 = "\u{feff}select 1;\ncreate table c (b references a".encode_utf16().flat_map(u16::to_le_bytes);
+    let utf_16 =
+        "\u{feff}select 1;\ncreate table c (b references a".encode_utf16().flat_map(u16::to_le_bytes);
     std::fs::write(project.path().join("2.sql"), utf_16.collect::<Vec<_>>()).unwrap();
     assert_contains(&failures(project.with_club()), "2.sql:2: this statement does not parse");
 }

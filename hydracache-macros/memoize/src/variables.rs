@@ -57,7 +57,22 @@ impl Visit<'_> for Reads<'_> {
     }
 
     fn visit_macro(&mut self, call: &Macro) {
-        self.is_found |= !self.is_hidden && mentions(&call.tokens, self.name);
+        let Ok(arguments) = call.parse_body_with(Punctuated::<Expr, Token![,]>::parse_terminated) else {
+            self.is_found |= !self.is_hidden && mentions(&call.tokens, self.name);
+            return;
+        };
+        // Backwards, because `name = value` defines a name for the string before it.
+        let mut is_label = false;
+        for argument in arguments.iter().rev() {
+            match argument {
+                Expr::Assign(named) => {
+                    is_label |= mentions(&named.left, self.name);
+                    self.visit_expr(&named.right);
+                }
+                Expr::Lit(text) => self.is_found |= !self.is_hidden && !is_label && mentions(text, self.name),
+                other => self.visit_expr(other),
+            }
+        }
     }
 
     fn visit_pat_ident(&mut self, pattern: &PatIdent) {
@@ -126,8 +141,14 @@ mod tests {
         let is_read = |code: &str| reads(&syn::parse_str(code).unwrap(), "id");
         let read = ["Row { id }", "{ let id = id + 1; id }", "(a.map(|id| id), id)", "format!(\"{id}\")"];
         assert_eq!(read.map(is_read), [true; 4]);
-        let other =
-            ["user.id", "Row { id: 7 }", "id::MAX", "a.map(|id| id)", "match a { id => id }", "\"{id}\""];
+        let other = [
+            "user.id",
+            "Row { id: 7 }",
+            "id::MAX",
+            "a.map(|id| id)",
+            "match a { id => id }",
+            "format!(\"{id}\", id = a)",
+        ];
         assert_eq!(other.map(is_read), [false; 6]);
     }
 }

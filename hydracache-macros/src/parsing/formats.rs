@@ -1,57 +1,74 @@
 //! Calls of `format!` and its kin in the expressions of an attribute.
 
-use proc_macro2::Span;
 use syn::ext::IdentExt;
 use syn::punctuated::Punctuated;
-use syn::spanned::Spanned;
 use syn::visit::Visit;
 use syn::{Expr, ExprLit, Lit, Macro, Token};
 
 use super::values::{captured, ungrouped};
 use crate::diagnostics::spelled;
 
-/// The arguments of a macro with a format string.
-pub(crate) struct Format {
-    pub(crate) text: String,
+/// Whether a macro writes values into a text. Those of other crates count too, such as `format_compact!`.
+pub(crate) fn is_format(call: &Macro) -> bool {
+    let name = call.path.segments.last().map(|last| last.ident.to_string()).unwrap_or_default();
+    name.contains("format") || name == "write" || name == "writeln"
+}
+
+/// The arguments of a macro that takes expressions, as `format!` and `vec!` do.
+pub(crate) struct Arguments {
     pub(crate) values: Vec<Value>,
 }
 
-/// An argument after the format string.
+/// One argument of a macro.
 pub(crate) struct Value {
     /// As in `name = expr`.
-    pub(crate) name: Option<String>,
+    name: Option<String>,
     pub(crate) expr: Expr,
 }
 
-impl Format {
-    /// `None` for another macro. Those of other crates count too, such as `format_compact!`.
+impl Arguments {
     pub(crate) fn of(call: &Macro) -> Option<Self> {
-        if !call.path.segments.last()?.ident.to_string().contains("format") {
-            return None;
-        }
-        let mut arguments = arguments_of(call)?.into_iter();
-        let text = match ungrouped(arguments.next()?) {
-            Expr::Lit(ExprLit { lit: Lit::Str(text), .. }) => text.value(),
-            // A string from `concat!` captures nothing.
-            _ => String::new(),
-        };
-        Some(Self { text, values: arguments.map(Value::of).collect() })
+        let all = call.parse_body_with(Punctuated::<Expr, Token![,]>::parse_terminated).ok()?;
+        Some(Self { values: all.into_iter().map(Value::of).collect() })
     }
 
-    /// The different values in the text, as they are written.
-    fn spelled_values(&self) -> Vec<String> {
-        let is_captured = |name: &String| {
+    /// The position of the format string, and its text. One from `concat!` captures nothing.
+    fn text(&self) -> Option<(usize, String)> {
+        self.values.iter().enumerate().find_map(|(at, value)| match ungrouped(value.expr.clone()) {
+            Expr::Lit(ExprLit { lit: Lit::Str(text), .. }) => Some((at, text.value())),
+            Expr::Macro(call) if call.mac.path.is_ident("concat") => Some((at, String::new())),
+            _ => None,
+        })
+    }
+
+    /// The variables that the format string takes from its surroundings.
+    pub(crate) fn captured(&self) -> Vec<String> {
+        let is_variable = |name: &String| {
             let is_position = name.chars().all(|letter| letter.is_ascii_digit());
             !is_position && self.values.iter().all(|value| value.name.as_ref() != Some(name))
         };
-        let captured = captured(&self.text).into_iter().filter(is_captured);
+        let text = self.text().map(|(_, text)| text).unwrap_or_default();
+        captured(&text).into_iter().filter(is_variable).collect()
+    }
+
+    /// The different values in the text, as they are written.
+    pub(crate) fn formatted(&self) -> Vec<String> {
+        let after_text = self.values.iter().skip(self.text().map_or(1, |(at, _)| at + 1));
         let mut all = Vec::new();
-        for value in self.values.iter().map(|value| spelled(&value.expr)).chain(captured) {
+        for value in after_text.map(|value| spelled(&value.expr)).chain(self.captured()) {
             if !all.contains(&value) {
                 all.push(value);
             }
         }
         all
+    }
+
+    /// Whether a placeholder has options, as in `{size:.1}`.
+    pub(crate) fn has_options(&self) -> bool {
+        let text = self.text().map(|(_, text)| text).unwrap_or_default();
+        text.split('{')
+            .skip(1)
+            .any(|rest| rest.split_once('}').is_some_and(|(inside, _)| inside.contains(':')))
     }
 }
 
@@ -67,27 +84,25 @@ impl Value {
     }
 }
 
-/// The arguments of a macro that takes expressions, as `vec!` does.
-pub(crate) fn arguments_of(call: &Macro) -> Option<Punctuated<Expr, Token![,]>> {
-    call.parse_body_with(Punctuated::parse_terminated).ok()
-}
-
-/// The place and the values of the first `format!` that joins several values.
-pub(crate) fn first_with_several_values(expr: &Expr) -> Option<(Span, Vec<String>)> {
+/// The first `format!` that joins several values.
+pub(crate) fn first_with_several_values(expr: &Expr) -> Option<(Macro, Arguments)> {
     let mut search = Search(None);
     search.visit_expr(expr);
     search.0
 }
 
-struct Search(Option<(Span, Vec<String>)>);
+struct Search(Option<(Macro, Arguments)>);
 
 impl Visit<'_> for Search {
     fn visit_macro(&mut self, call: &Macro) {
-        let values = Format::of(call).map(|format| format.spelled_values()).unwrap_or_default();
-        if values.len() > 1 {
-            self.0.get_or_insert((call.path.span(), values));
+        let Some(arguments) = Arguments::of(call) else { return };
+        if is_format(call) && arguments.formatted().len() > 1 {
+            self.0.get_or_insert((call.clone(), arguments));
+            return;
         }
-        arguments_of(call).iter().flatten().for_each(|argument| self.visit_expr(argument));
+        for value in &arguments.values {
+            self.visit_expr(&value.expr);
+        }
     }
 }
 
@@ -104,10 +119,15 @@ mod tests {
             ("format!(concat!(\"{}\", \"{}\"), a, b)", "a, b"),
             ("format!(\"item:{a:.1}\")", ""),
             ("format!(\"{0}/{0}/{{b}}\", a)", ""),
+            ("{ write!(text, \"{}{}\", a, b); text }", "a, b"),
             ("vec![a, b]", ""),
         ] {
             let found = first_with_several_values(&syn::parse_str(code).unwrap());
-            assert_eq!(found.map(|(_, found)| found.join(", ")).unwrap_or_default(), values, "{code}");
+            assert_eq!(
+                found.map(|(_, found)| found.formatted().join(", ")).unwrap_or_default(),
+                values,
+                "{code}"
+            );
         }
     }
 }

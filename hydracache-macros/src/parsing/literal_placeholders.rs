@@ -6,7 +6,7 @@ use syn::{Expr, Lit, LitStr};
 
 use super::fragments::is_punct;
 use super::template::{self, Piece};
-use super::values::words_of;
+use super::values::{captured, mentions, words_of};
 use crate::diagnostics::{Errors, spelled};
 
 /// Methods of `str` whose argument or receiver may have braces on purpose.
@@ -26,11 +26,17 @@ pub(crate) fn refuse_in_key(part: &Expr, variables: &[String], errors: &mut Erro
 /// Refuses such a string in a tag of an attribute.
 pub(crate) fn refuse_in_tag(tag: &Expr, variables: &[String], errors: &mut Errors) {
     // A string that stands alone is a template. A `macro_rules!` passes it in a group without delimiters.
-    if syn::parse2::<Lit>(tag.to_token_stream()).is_ok() {
+    if syn::parse2(tag.to_token_stream()).is_ok_and(|text| template::parse_tag(&text).is_ok()) {
         return;
     }
     if let Some(text) = search(tag.to_token_stream(), false, &is_among(tag, variables)) {
-        let fix = format!("write `Tag::from({})`", as_format(&text));
+        let fix = match template::parse_tag(&text).as_deref() {
+            Ok([Piece::Value(value)]) => format!("write `{}` without quotes and braces", spelled(value)),
+            _ => format!(
+                "write `Tag::from({})`, and `Tag::from(..)` for other strings next to it",
+                as_format(&text)
+            ),
+        };
         errors.on(&text, format!("{}: {fix}\n{IF_INTENDED}", plain_text(&text)));
     }
 }
@@ -40,7 +46,8 @@ pub(crate) fn refuse_in_tag(tag: &Expr, variables: &[String], errors: &mut Error
 pub(crate) fn refuse_in_value(value: &Expr) -> syn::Result<()> {
     let Some(text) = search(value.to_token_stream(), false, &|_| true) else { return Ok(()) };
     let what = format!("this macro has no templates, so `{}` is the same text in each call", text.value());
-    Err(syn::Error::new_spanned(&text, format!("{what}: write `{}`\n{IF_INTENDED}", as_format(&text))))
+    let fix = format!("write `{}`, and `.to_owned()` after other strings next to it", as_format(&text));
+    Err(syn::Error::new_spanned(&text, format!("{what}: {fix}\n{IF_INTENDED}")))
 }
 
 fn plain_text(text: &LitStr) -> String {
@@ -49,11 +56,16 @@ fn plain_text(text: &LitStr) -> String {
 
 /// The `format!` that writes a template. It captures only plain names.
 fn as_format(text: &LitStr) -> String {
-    let (mut format, mut values) = (String::new(), String::new());
-    for piece in template::parse_tag(text).unwrap_or_default() {
+    // Only `format!` has options such as `{id:04}`.
+    let Ok(pieces) = template::parse_tag(text) else { return format!("format!({:?})", text.value()) };
+    let mut format = String::new();
+    let mut values = String::new();
+    for piece in pieces {
         match piece {
             Piece::Text(plain) => format += &plain.replace('{', "{{").replace('}', "}}"),
-            Piece::Value(name @ Expr::Path(_)) => format.extend(["{", &spelled(&name), "}"]),
+            Piece::Value(name @ Expr::Path(_)) => {
+                format.extend(["{", spelled(&name).trim_start_matches("r#"), "}"])
+            }
             Piece::Value(value) => {
                 format += "{}";
                 values.extend([", ", &spelled(&value)]);
@@ -74,12 +86,15 @@ fn is_among(expr: &Expr, variables: &[String]) -> impl Fn(&str) -> bool + use<> 
 fn search(tokens: TokenStream, are_arguments: bool, is_variable: &dyn Fn(&str) -> bool) -> Option<LitStr> {
     let tokens: Vec<TokenTree> = tokens.into_iter().collect();
     let parts: Vec<_> = tokens.split(|token| is_punct(token, ',')).filter(|part| !part.is_empty()).collect();
-    // With further arguments, the function may fill in the text itself.
-    let may_be_filled_in = are_arguments && parts.len() > 1;
-    parts
-        .into_iter()
-        .filter(|part| !(may_be_filled_in && matches!(part, [TokenTree::Literal(_)])))
-        .find_map(|part| search_part(part, is_variable))
+    let is_argument = |name: &str| {
+        let mut tokens = parts.iter().copied().flatten();
+        are_arguments && tokens.any(|token| mentions(&token.to_token_stream(), name))
+    };
+    parts.iter().find_map(|part| match part {
+        // A function that also gets the variable may fill in the text itself.
+        [TokenTree::Literal(text)] => as_template(text, &|name| is_variable(name) && !is_argument(name)),
+        _ => search_part(part, is_variable),
+    })
 }
 
 /// Searches the tokens between two commas.
@@ -88,9 +103,9 @@ fn search_part(tokens: &[TokenTree], is_variable: &dyn Fn(&str) -> bool) -> Opti
     tokens.iter().enumerate().find_map(|(at, token)| match token {
         TokenTree::Literal(literal) if !is_searched => as_template(literal, is_variable),
         TokenTree::Group(group) if !reads_braces(&tokens[..at]) => {
-            // Parentheses after nothing or after an operator are a tuple.
-            let follows_name = tokens[..at].last().is_some_and(|last| !matches!(last, TokenTree::Punct(_)));
-            search(group.stream(), follows_name && group.delimiter() == Delimiter::Parenthesis, is_variable)
+            // Parentheses after nothing or after an operator are a tuple. `Tag::entity` fills in nothing.
+            let is_call = matches!(&tokens[..at], [.., TokenTree::Ident(function)] if function != "entity");
+            search(group.stream(), is_call && group.delimiter() == Delimiter::Parenthesis, is_variable)
         }
         _ => None,
     })
@@ -107,13 +122,12 @@ fn reads_braces(before: &[TokenTree]) -> bool {
 
 fn as_template(literal: &Literal, is_variable: &dyn Fn(&str) -> bool) -> Option<LitStr> {
     let Lit::Str(text) = Lit::new(literal.clone()) else { return None };
-    let is_known = |piece: &Piece| match piece {
-        Piece::Value(value) => {
-            words_of(&value.to_token_stream()).first().is_some_and(|root| is_variable(root))
-        }
-        Piece::Text(_) => false,
+    let begins_with_variable = |placeholder: &String| {
+        let mut words =
+            placeholder.trim_start_matches("r#").split(|c: char| !c.is_alphanumeric() && c != '_');
+        words.next().is_some_and(|root| root.starts_with(|c: char| !c.is_numeric()) && is_variable(root))
     };
-    if template::parse_tag(&text).ok()?.iter().any(is_known) { Some(text) } else { None }
+    if captured(&text.value()).iter().any(begins_with_variable) { Some(text) } else { None }
 }
 
 fn is_search(token: &TokenTree) -> bool {

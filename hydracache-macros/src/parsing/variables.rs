@@ -6,17 +6,16 @@ use syn::parse::ParseStream;
 use syn::visit::{self, Visit};
 use syn::{
     Arm, Block, Expr, ExprCall, ExprClosure, ExprForLoop, ExprIf, ExprLet, ExprMethodCall, ExprPath,
-    ExprWhile, Item, Local, Macro, PatIdent,
+    ExprWhile, Item, Local, Macro, Pat, PatIdent, Token,
 };
 
-use super::formats::{self, Format};
+use super::formats::{self, Arguments};
 use super::fragments::is_punct;
-use super::values::captured;
 
 /// The names that a closure reads and does not define, without `r#`. Fields and called functions do not
 /// count.
 pub(crate) fn free_variables(closure: &ExprClosure) -> Vec<String> {
-    let mut reads = Reads::default();
+    let mut reads = Reads { is_closure: true, ..Reads::default() };
     reads.visit_expr_closure(closure);
     reads.variables
 }
@@ -31,6 +30,9 @@ pub(crate) struct Reads {
     methods_of_self: Vec<String>,
     /// The names that are bound at the place of the visit.
     bound: Vec<String>,
+    /// A closure must capture all that it may read, so the string of any macro counts, as in `warn!("{id}")`.
+    /// A key must not seem to read more than it does.
+    is_closure: bool,
 }
 
 impl Reads {
@@ -47,7 +49,12 @@ impl Reads {
         self.variables.iter().chain(&self.called).any(|found| found == name)
     }
 
-    /// Whether there is a `self.name(..)` or a `Self::name`.
+    /// The same, except for a name that is only called, and so may be a function.
+    pub(crate) fn has_value(&self, name: &str) -> bool {
+        self.variables.iter().any(|found| found == name)
+    }
+
+    /// Whether there is a `self.name(..)`, a `Type::name(self, ..)` or a `Self::name`.
     pub(crate) fn has_method(&self, name: &str) -> bool {
         self.methods_of_self.iter().any(|found| found == name)
     }
@@ -93,6 +100,24 @@ fn name_of(path: &ExprPath) -> Option<String> {
     path.path.get_ident().filter(|_| path.qself.is_none()).map(|name| name.unraw().to_string())
 }
 
+/// The last name of a path such as `Type::name` or `<Type>::name`. The names of modules are in lower case.
+fn associated_function(path: &ExprPath) -> Option<String> {
+    let mut names = path.path.segments.iter().rev().map(|segment| segment.ident.unraw().to_string());
+    let function = names.next()?;
+    let is_of_type = path.qself.is_some() || names.next()?.starts_with(char::is_uppercase);
+    is_of_type.then_some(function)
+}
+
+/// The tested value, the pattern and the guard of `matches!`.
+fn parts_of_matches(input: ParseStream<'_>) -> syn::Result<(Expr, Pat, Option<Expr>)> {
+    let tested = input.parse()?;
+    input.parse::<Token![,]>()?;
+    let pattern = Pat::parse_multi_with_leading_vert(input)?;
+    let guard = input.parse::<Option<Token![if]>>()?.map(|_| input.parse()).transpose()?;
+    input.parse::<Option<Token![,]>>()?;
+    Ok((tested, pattern, guard))
+}
+
 /// Whether an expression is `self`, also as in `(&self)` or `self.clone()`.
 fn is_self(expr: &Expr) -> bool {
     match expr {
@@ -123,6 +148,11 @@ impl Visit<'_> for Reads {
             Some(name) => self.called.push(name),
             None => self.visit_expr(&call.func),
         }
+        if let Expr::Path(path) = &*call.func
+            && call.args.first().is_some_and(is_self)
+        {
+            self.methods_of_self.extend(associated_function(path));
+        }
         call.args.iter().for_each(|argument| self.visit_expr(argument));
     }
 
@@ -134,20 +164,26 @@ impl Visit<'_> for Reads {
     }
 
     fn visit_macro(&mut self, call: &Macro) {
-        if let Some(Format { text, values }) = Format::of(call) {
-            let is_given = |name: &String| values.iter().any(|value| value.name.as_ref() == Some(name));
-            captured(&text).into_iter().filter(|name| !is_given(name)).for_each(|name| self.read(name));
-            for value in &values {
-                self.visit_expr(&value.expr);
+        if call.path.is_ident("matches")
+            && let Ok((tested, pattern, guard)) = call.parse_body_with(parts_of_matches)
+        {
+            self.visit_expr(&tested);
+            return self.in_scope(|reads| {
+                reads.visit_pat(&pattern);
+                guard.iter().for_each(|guard| reads.visit_expr(guard));
+            });
+        }
+        let Some(arguments) = Arguments::of(call) else {
+            if !self.is_closure {
+                self.visit_tokens(call.tokens.clone());
             }
-        } else if call.path.is_ident("matches") {
-            // A pattern can look like an expression.
-            let tested = |input: ParseStream<'_>| Ok((input.parse::<Expr>()?, input.parse::<TokenStream>()?));
-            call.parse_body_with(tested).iter().for_each(|(tested, _)| self.visit_expr(tested));
-        } else if let Some(arguments) = formats::arguments_of(call) {
-            arguments.iter().for_each(|argument| self.visit_expr(argument));
-        } else {
-            self.visit_tokens(call.tokens.clone());
+            return;
+        };
+        if formats::is_format(call) || (self.is_closure && !call.path.is_ident("vec")) {
+            arguments.captured().into_iter().for_each(|name| self.read(name));
+        }
+        for value in &arguments.values {
+            self.visit_expr(&value.expr);
         }
     }
 
@@ -215,6 +251,7 @@ mod tests {
             ("|ids| ids.map(|id| format!(\"{id}\"))", false),
             ("|user| format!(\"{id}\", id = user.id)", false),
             ("|user| user.id == id", true),
+            ("|user| assert!(user.is_new, \"{id}\")", true),
             ("|user| vec![format!(\"{id}\")]", true),
             ("|ids| ids.map(|id| id + 1).chain([id])", true),
         ] {
@@ -238,6 +275,7 @@ mod tests {
             "vec![id; 2]",
             "json!({ \"a\": 0..id })",
             "matches!(id, 1 | 2)",
+            "matches!(a, Some(b) if b > id)",
         ] {
             assert!(reads(code), "{code}");
         }
@@ -263,8 +301,8 @@ mod tests {
     #[test]
     fn only_a_call_on_self_is_its_method() {
         let calls = |code: &str| Reads::of([&syn::parse_str(code).unwrap()]).has_method("plan");
-        let own = ["self.plan()", "self.clone().plan()", "Self::plan(self)", "format!(\"{}\", self.plan())"];
+        let own = ["self.plan()", "self.clone().plan()", "Api::plan(self)", "format!(\"{}\", self.plan())"];
         assert_eq!(own.map(calls), [true; 4]);
-        assert_eq!(["self.plan", "self.shop.plan()", "plan(self)"].map(calls), [false; 3]);
+        assert_eq!(["self.plan", "self.shop.plan()", "plans::plan(self)"].map(calls), [false; 3]);
     }
 }

@@ -115,7 +115,7 @@ impl Body<'_> {
         if matches!(method, "invalidate" | "clear" | "put" | "expire" | "refresh") {
             self.effects.invalidations.extend(functions.iter().copied().map(Invalidation::Function));
         }
-        if matches!(method, "fetch" | "one" | "get_many" | "peek" | "find" | "refresh" | "uncached") {
+        if matches!(method, "fetch" | "one" | "peek" | "find" | "refresh" | "uncached") {
             self.add_callees(functions);
         }
         if method == "uncached" {

@@ -1,8 +1,8 @@
 //! Every input of a function is in its key, or is skipped by name. Otherwise one caller would get the value
 //! of another.
 
-use syn::Ident;
 use syn::ext::IdentExt;
+use syn::{Expr, Ident};
 
 use crate::cached::args::Args;
 use crate::cached::key_parts::{KeyPart, evaluated};
@@ -27,7 +27,17 @@ pub(crate) fn check(args: &Args, signature: &Signature, errors: &mut Errors) {
         errors.at(signature.span(), without_receiver(args));
     }
     // The default key has each argument that is not skipped.
-    if args.key.is_none() && args.entries.is_none() {
+    let has_default_key = args.key.is_none() && args.entries.is_none();
+    if let Some(keys) = &args.bulk
+        && (args.skips(keys) || !(has_default_key || reads.has_variable(&keys.unraw().to_string())))
+    {
+        let message = format!(
+            "without `{keys}` in the key, all its values would share one entry: use it in `key` or `entries`, where \
+             it stands for one of them, and leave it out of `skip`"
+        );
+        return errors.on(keys, message);
+    }
+    if has_default_key {
         return;
     }
     let is_forgotten = |name: &&Ident| !args.skips(name) && !reads.has_variable(&name.unraw().to_string());
@@ -49,7 +59,7 @@ pub(crate) fn check_inherited_receiver(
     let method = signature.ident.unraw().to_string();
     let reads = Reads::of(&evaluated(&args.receiver_parts()));
     let own = argument_names(signature);
-    let is_lacking = |name: &&String| reads.has_variable(name) && !own.contains(name);
+    let is_lacking = |name: &&String| reads.has_value(name) && !own.contains(name);
     let why = if reads.has_method(&method) {
         format!("the `receiver` of the block calls `{method}`, so it cannot start the key of that method")
     } else if let Some(name) = of_all_methods.iter().find(is_lacking) {
@@ -64,14 +74,20 @@ pub(crate) fn check_inherited_receiver(
 
 fn check_unambiguous(part: &KeyPart<'_>, signature: &Signature, errors: &mut Errors) {
     let KeyPart::Expr(expr) = part else { return };
-    if let Some((span, values)) = formats::first_with_several_values(expr) {
+    if let Some((call, arguments)) = formats::first_with_several_values(expr) {
+        // The bare values would lose a rounding, or put a secret into the key in place of its digest.
+        let is_plain = matches!(expr, Expr::Macro(whole) if whole.mac == call) && !arguments.has_options();
+        let fix = if is_plain {
+            let values = arguments.formatted().join(", ");
+            format!("as in `({values})`, with `.to_string()` after a value that cannot be part of a key")
+        } else {
+            "with its own `format!` or digest, as in `(format!(\"{size:.1}\"), digest(token))`".to_owned()
+        };
         let message = format!(
             "`format!` can give different values the same text, as 1 and 23 or 12 and 3, and their calls would \
-             share an entry: make each value a part of a tuple, as in `({})`\n\
-             a value that cannot be part of a key needs `.to_string()`, and a secret needs its own digest",
-            values.join(", ")
+             share an entry: make each value a part of a tuple, {fix}"
         );
-        errors.at(span, message);
+        errors.on(&call.path, message);
     }
     literal_placeholders::refuse_in_key(expr, &signature.names(), errors);
 }
@@ -102,9 +118,14 @@ fn not_in_key(args: &Args, forgotten: &[&Ident]) -> String {
     };
     let (is, it, changes) =
         if names.len() == 1 { ("is", "it", "changes") } else { ("are", "they", "change") };
+    let condition = if args.entries.is_some() {
+        "and add the same to the key of that function"
+    } else {
+        "or use a field that identifies the value"
+    };
     format!(
         "{} {is} neither in the key nor in `skip`, so one call could get the value of another\n\
-         if {it} {changes} the result, write `{}`, or use a field that identifies the value\n\
+         if {it} {changes} the result, write `{}`, {condition}\n\
          if not, as with a pool, write `{}`",
         listed(&names),
         attribute(args, &with_names, &skipped),

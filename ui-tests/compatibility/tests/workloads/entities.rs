@@ -190,7 +190,6 @@ impl Blog {
     }
 }
 
-/// The tag is for 0.1.13, which does not take it from the entity.
 #[cached(skip(meter, blog), tags = ["post:{id}"], ttl = "1h")]
 async fn post(meter: &Meter, blog: &Blog, id: u64) -> Post {
     meter.load();

@@ -86,6 +86,24 @@ mod entries_without_self {
     }
 }
 
+mod keys_of_a_bulk_function_are_skipped {
+    #[hydracache::cached(bulk = ids, key = "users", skip(ids))]
+    fn users(ids: &[u32]) -> std::collections::HashMap<u32, u32> {
+        ids.iter().map(|id| (*id, *id)).collect()
+    }
+}
+
+mod format_in_a_digest {
+    fn digest(text: &str) -> usize {
+        text.len()
+    }
+
+    #[hydracache::cached(key = digest(&format!("{user}:{password}")))]
+    fn may_log_in(user: &str, password: &str) -> bool {
+        user == password
+    }
+}
+
 mod format_in_a_key {
     #[hydracache::cached(key = format!("{user}{document}"))]
     fn may_read(user: u32, document: u32) -> bool {

@@ -35,6 +35,20 @@ mod cast_in_a_closure {
     }
 }
 
+mod with_options_in_a_closure {
+    #[hydracache::cached(tags = |_| ["shop:{shop:04}"])]
+    fn stock(shop: u8) -> u8 {
+        shop
+    }
+}
+
+mod as_the_id_of_an_entity {
+    #[hydracache::cached(tags = [hydracache::Tag::entity("shop", "{shop}")])]
+    fn stock(shop: u8) -> u8 {
+        shop
+    }
+}
+
 mod in_a_block {
     struct Shop(u8);
 

@@ -57,6 +57,23 @@ fn user(tenant: u32, id: u32) -> u32 {
 
 struct Api(u32);
 
+fn tenant(api: &Api) -> u32 {
+    api.0
+}
+
+// An argument of another method has the name of the function.
+#[cached_impl(receiver = tenant(self))]
+impl Api {
+    fn new(tenant: u32) -> Self {
+        Self(tenant)
+    }
+
+    #[cached]
+    fn region(&self) -> u32 {
+        self.0
+    }
+}
+
 #[cached_impl(receiver = (self.0, self.plan(), tenant))]
 impl Api {
     #[cached(receiver = self.0)]
@@ -86,6 +103,7 @@ fn runs() {
         sell(7);
         assert_eq!(stock::peek(7), None);
         assert_eq!([Api(1).quota(10), Api(2).quota(10), Api(1).users("db", 10, &[3])[&3]], [11, 12, 13]);
+        assert_eq!([Api::new(1).region(), Api::new(2).region()], [1, 2]);
         assert_eq!(user::peek(10, 3), Some(13));
     });
 }
