@@ -11,7 +11,7 @@ use sha2::{Digest, Sha256};
 
 const RELEASE: &str = env!("CARGO_PKG_VERSION");
 
-#[cached(name = "vocabulary", key = (RELEASE, Sha256::digest(text).to_vec()), ttl = "30d")]
+#[cached(name = "vocabulary", key = (RELEASE, hex::encode(Sha256::digest(text))), ttl = "30d")]
 fn vocabulary(text: &str) -> usize {
     parse(text).len()
 }

@@ -157,25 +157,50 @@ async fn a_write_to_all_rows_of_a_parent_spares_the_other_parents() {
 }
 
 #[hydracache::test]
-async fn a_tag_in_lower_case_on_the_read_and_the_write_matches_each_spelling() {
-    #[cached(key = email.to_lowercase(), skip(row), tags = ["account:{email.to_lowercase()}"])]
-    fn plan(row: &AtomicU32, email: &str) -> u32 {
-        row.load(SeqCst)
+async fn both_ways_to_ignore_case_return_the_row_of_the_database() {
+    use std::sync::Arc;
+
+    use hydracache::{IgnoreCase, Tag};
+    use sqlx::SqlitePool;
+
+    async fn select(db: &SqlitePool, email: &str) -> Result<Option<i64>, Arc<sqlx::Error>> {
+        Ok(sqlx::query_scalar("select id from accounts where email = ?")
+            .bind(email)
+            .fetch_optional(db)
+            .await?)
     }
 
-    #[invalidates(tags = ["account:{email.to_lowercase()}"])]
-    fn upgrade(row: &AtomicU32, email: &str) {
-        row.fetch_add(1, SeqCst);
+    #[cached(key = IgnoreCase(email), skip(db), tags = [Tag::entity("account", IgnoreCase(email))])]
+    async fn account(db: &SqlitePool, email: &str) -> Result<Option<i64>, Arc<sqlx::Error>> {
+        select(db, email).await
     }
 
-    let row = AtomicU32::new(0);
-    for read in ["Ida@shop.example", "ida@shop.example"] {
-        for written in ["Ida@shop.example", "ida@shop.example"] {
-            let before = plan(&row, read);
-            upgrade(&row, written);
-            assert_eq!(plan(&row, read), before + 1, "{read} after {written}");
-        }
+    #[cached(key = email.to_lowercase(), skip(db))]
+    async fn in_lower_case(db: &SqlitePool, email: &str) -> Result<Option<i64>, Arc<sqlx::Error>> {
+        select(db, &email.to_lowercase()).await
     }
+
+    let db = SqlitePool::connect("sqlite::memory:").await.unwrap();
+    let schema = "create table accounts (id integer primary key, email text unique collate nocase);
+                  insert into accounts values (1, 'Émile@'), (2, 'émile@'), (3, 'Özlem@')";
+    sqlx::raw_sql(schema).execute(&db).await.unwrap();
+    for email in ["Émile@", "émile@", "éMILE@", "özlem@", "Özlem@"] {
+        assert_eq!(account(&db, email).await.unwrap(), select(&db, email).await.unwrap(), "{email}");
+        let of_lower_case = select(&db, &email.to_lowercase()).await.unwrap();
+        assert_eq!(in_lower_case(&db, email).await.unwrap(), of_lower_case, "{email}");
+    }
+}
+
+#[test]
+fn the_key_of_a_secret_is_what_sha256sum_prints() {
+    use sha2::{Digest as _, Sha256};
+
+    #[cached(name = "by_token", key = hex::encode(Sha256::digest(token)))]
+    fn by_token(token: &str) {}
+
+    // printf %s abc | sha256sum
+    let printed = "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad";
+    assert_eq!(by_token::key("abc").as_str(), format!("by_token@0:{printed}"));
 }
 
 #[hydracache::test]
@@ -196,4 +221,6 @@ async fn a_tag_that_ignores_case_matches_each_spelling() {
     assert_eq!(seats(&row, "Ida@shop.example"), 0);
     add_seat(&row, "ida@shop.example");
     assert_eq!(seats(&row, "Ida@shop.example"), 1);
+    add_seat(&row, "ída@shop.example");
+    assert_eq!(seats(&row, "Ida@shop.example"), 2);
 }

@@ -240,7 +240,7 @@ async fn exchange_for_user(refresh_token: &str) -> Result<Tokens, Error> {
 }
 
 #[cached(
-    key = Sha256::digest(&refresh_token).to_vec(), ttl = "30s", errors = "30s",
+    key = hex::encode(Sha256::digest(&refresh_token)), ttl = "30s", errors = "30s",
     hedge = false, independent, max_capacity = 10_000, memory_only, audit = false
 )]
 async fn redeem(refresh_token: String) -> Result<Tokens, Error> {

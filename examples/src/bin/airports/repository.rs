@@ -112,7 +112,9 @@ impl Airports {
     #[cached(receiver = skip, key = "search:{prefix.to_lowercase()}", tags = ["names"])]
     pub(crate) async fn search(&self, prefix: &str) -> Result<Vec<Airport>, sqlx::Error> {
         self.count();
-        let (code, name) = (prefix.to_uppercase(), prefix.to_lowercase());
+        // The query gets only what the key has.
+        let name = prefix.to_lowercase();
+        let code = name.to_uppercase();
         let (code_end, name_end) = (upper_bound(&code), upper_bound(&name));
         let search = sqlx::query_as(SEARCH).bind(code).bind(code_end).bind(name).bind(name_end);
         search.fetch_all(&self.pool).await

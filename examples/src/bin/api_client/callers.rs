@@ -40,7 +40,7 @@ impl Client {
     }
 
     #[cached(
-        key = Sha256::digest(api_key).to_vec(), ttl = "5m", none = "skip", retry_after = "10s",
+        key = hex::encode(Sha256::digest(api_key)), ttl = "5m", none = "skip", retry_after = "10s",
         soft_timeout = "1s", adopt = "clone", stale_on_error = "15m",
         stale_if = |error| is_outage(error.status())
     )]
