@@ -24,7 +24,8 @@ pub(crate) struct SharedConnection<'a> {
 }
 
 impl Signature {
-    /// Generic arguments, and those that may be an alias of a transaction or an `Option` of one.
+    /// Generic arguments, and those that may be an alias of a transaction or an `Option` of one. Also the
+    /// `RestrictedConnection` of SeaORM, whose check of permissions a hit would skip.
     /// `names_patterns`: the generated function has a name for each pattern.
     pub(crate) fn shared_connections(
         &self,
@@ -45,6 +46,7 @@ impl Signature {
                 || self.type_parameters().any(|name| mentions(&ty, &name.to_string()))
                 || is_parameter_of_block(&argument.ty);
             let is_asked = is_declared
+                || has("RestrictedConnection")
                 || (is_generic
                     && !has("Fn")
                     && words.iter().any(|word| word.ends_with("Executor") || word == "Acquire"))
@@ -163,6 +165,7 @@ mod tests {
             ("fn f(db: &AppTx)", Some((false, None))),
             ("fn f(tx: Arc<Mutex<Transaction<Sqlite>>>)", Some((false, None))),
             ("fn f((db, id): (impl PgExecutor<'_> + Into<A>, u8))", Some((true, None))),
+            ("fn f(db: Extension<RestrictedConnection>)", Some((false, None))),
             ("fn f(tx: AppTx)", None),
             ("fn f(db: &DatabaseConnection, pool: &PgPool, repository: &dyn Repository)", None),
             ("fn f<F: Fn(u64)>(name: impl Into<String>, then: F, id: u64)", None),

@@ -8,7 +8,7 @@ use crate::functions::auditing;
 use crate::functions::descriptors::call_site::Facts;
 use crate::functions::runtime::Runtime;
 use crate::key::KeyBuf;
-use crate::key::tag::Tag;
+use crate::key::tag::{Reserved, Tag, unreliable};
 
 /// The facts that every function has. `Here` is an item in the function, `V` the type of its values.
 #[track_caller]
@@ -54,10 +54,12 @@ pub fn begin_tag() -> KeyBuf {
     KeyBuf::for_tag()
 }
 
-/// The tag with this text.
+/// The tag with this text. It is unknown if one of its placeholders is.
 #[inline]
 pub fn end_tag(text: &KeyBuf) -> Tag {
-    Tag::written(text)
+    // The first test spares most programs the search.
+    let is_unknown = unreliable::exist() && text.as_str().contains(Reserved::Unknown.text());
+    if is_unknown { unreliable::unknown() } else { Tag::written(text) }
 }
 
 /// Calls a closure with the value. The result may borrow from the value.

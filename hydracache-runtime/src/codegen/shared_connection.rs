@@ -5,7 +5,7 @@ use std::any::type_name;
 use super::connection::connection_types::ConnectionType;
 use super::connection::transaction::TransactionState;
 use super::connection::undecided::{Undecided, report_pipelined_read};
-use super::reads::locate::report_undecided;
+use super::reads::locate::report_connection;
 use crate::functions::descriptors::call_site::CallSite;
 use crate::key::variant_of;
 
@@ -55,6 +55,7 @@ fn state(name: &'static str, variant: Option<u64>, is_connection: bool) -> Trans
     match ConnectionType::of(name) {
         _ if is_none => TransactionState::NoConnection,
         ConnectionType::Pool => TransactionState::Closed,
+        ConnectionType::Restricted => TransactionState::Restricted(name),
         ConnectionType::Transaction => TransactionState::Transaction,
         ConnectionType::PoolOrTransaction => match variant {
             // Behind a pointer or in an `Option`, the variant is not that of the enum of SeaORM.
@@ -70,11 +71,13 @@ fn state(name: &'static str, variant: Option<u64>, is_connection: bool) -> Trans
 }
 
 impl TransactionState {
-    /// Whether a call of the function may use the cache. Warns once if the argument cannot tell.
+    /// Whether a call of the function may use the cache. Warns once if the argument cannot tell, or checks permissions.
     #[inline]
     pub fn may_cache(&self, site: &'static CallSite) -> bool {
         match self {
-            Self::Undecided(Undecided::Generic(name)) => report_undecided(site, name),
+            Self::Undecided(Undecided::Generic(name)) | Self::Restricted(name) => {
+                report_connection(site, name);
+            }
             Self::Undecided(Undecided::Pipelined) => report_pipelined_read(site),
             _ => {}
         }

@@ -6,14 +6,13 @@ use std::any::{type_name, type_name_of_val};
 
 use super::connection::connection_types::ConnectionType;
 use crate::functions::descriptors::call_site::CallSite;
-use crate::key::{KeyBuf, Through, type_arguments};
+use crate::key::{KeyBuf, Through, id_of_type};
 
 /// Writes a type parameter, as a segment.
 #[inline(always)]
 pub fn push_type<T: ?Sized>(key: &mut KeyBuf) {
-    key.push_segment(type_name::<T>());
+    key.push_type(type_name::<T>(), id_of_type::<T>());
     if key.has_text() {
-        type_arguments::remember(type_name::<T>());
         record_connection(type_name::<T>(), key);
     }
 }
@@ -22,7 +21,7 @@ pub fn push_type<T: ?Sized>(key: &mut KeyBuf) {
 /// releases whose keys have none.
 #[inline(always)]
 pub fn push_type_of<T: ?Sized>(_: &T, key: &mut KeyBuf) {
-    key.push_type_mark(type_name::<T>());
+    key.push_type_mark(type_name::<T>(), id_of_type::<T>());
 }
 
 /// Like [`push_type_of`], for bounds such as `AsRef<str>`, to which all strings look alike. The types of
@@ -55,7 +54,7 @@ pub fn push_self<T: ?Sized>(site: &CallSite, closure: impl Fn(), key: &mut KeyBu
         Some((type_and_trait, _)) => type_and_trait,
         None => type_name::<T>(),
     };
-    key.push_type_mark(name);
+    key.push_type_mark(name, id_of_type::<T>());
     if key.has_text() {
         record_connection(name, key);
     }
@@ -64,7 +63,7 @@ pub fn push_self<T: ?Sized>(site: &CallSite, closure: impl Fn(), key: &mut KeyBu
 /// Notes in the key that one of its types is a transaction or a connection. See [`Through`] for what follows.
 fn record_connection(name: &'static str, key: &mut KeyBuf) {
     match ConnectionType::of(name) {
-        ConnectionType::Transaction | ConnectionType::AroundTransaction => {
+        ConnectionType::Transaction | ConnectionType::AroundTransaction | ConnectionType::Restricted => {
             key.through = Through::Transaction(name);
         }
         // A type parameter behind `&mut` is asked, and has entries of its own.

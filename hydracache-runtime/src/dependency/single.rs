@@ -3,7 +3,7 @@
 use super::names::{Kind, Name, has_prefix, name_prefix};
 use super::version_table::KeyVersionTable;
 use crate::base::sync::Arc;
-use crate::key::tag::TagVersion;
+use crate::key::tag::{TagVersion, unreliable};
 
 /// A version with a stamp. The dependency holds until the version is bumped above that stamp.
 #[derive(Debug, Clone)]
@@ -22,7 +22,18 @@ impl Dependency {
 
     #[inline]
     pub(super) fn holds(&self) -> bool {
-        self.version.last_invalidated() <= self.stamp
+        self.version.last_invalidated() <= self.stamp && !self.is_unreliable()
+    }
+
+    /// Whether it is on a tag that a write may miss.
+    #[inline]
+    pub(super) fn is_unreliable(&self) -> bool {
+        unreliable::exist()
+            && match self.kind {
+                Kind::Tag => unreliable::includes(self.version.text()),
+                Kind::TagPrefix => unreliable::has_name(self.version.text()),
+                _ => false,
+            }
     }
 
     /// The key by which a set is sorted. The kind comes first, so the wide kinds and `AnyTag` are at the end.

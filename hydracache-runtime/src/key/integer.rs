@@ -37,6 +37,7 @@ macro_rules! integers {
 
         impl KeySegment for $t {
             const MAY_BEGIN_WITH_MARK: bool = false;
+            const IS_BYTE: bool = matches!($list, Kind::BYTES);
 
             #[inline]
             fn write_segment(&self, out: &mut SegmentWriter<'_>) {

@@ -35,6 +35,7 @@ spellings! {
     /// | `Absence` | `db:%*:%absence:user` | a `None` or an empty list without tags; a value tagged `sale:*` without a derive | each tag that a user can have |
     /// | `InnerRow` | `db:%*:%shown:user:7` | no entry: `entity_tags` returns it for a row inside an entity, and the entry gets `user:7` | nothing, so a write with `entity_tags` leaves that row alone |
     /// | `Every` | `%every` | no entry: it says that the tags from a value are incomplete, and the entry depends on every tag | nothing |
+    /// | `Unknown` | `%unknown:` | no entry: it replaces a tag with a list in a placeholder, and a value that has it is not stored | nothing. A write that has it flushes the cache |
     /// | `Spellings` | `%spellings:HASH` | an entry whose key ignores case | a write of any case variant of the key |
     /// | `Zones` | `%zones:HASH` | an entry whose key has a time zone or an unnamed type | a write of the key in any zone or type |
     /// | `BeginOfWrite`, `EndOfWrite` | `%write:begin` | no entry | a write that takes several messages, as its first and last tag |
@@ -45,6 +46,7 @@ spellings! {
     Query = "db:%*:",
     List = "%list:",
     Every = "%every",
+    Unknown = "%unknown:",
     Spellings = "%spellings:",
     Zones = "%zones:",
     BeginOfWrite = "%write:begin",

@@ -5,6 +5,11 @@
 //!
 //! - In a second tier, a key also has the marker of its [`portable`] form.
 //! - A process that gets a key with an unknown type also invalidates it [`with_own_types`].
+//!
+//! A name may also stand for several types, as for all closures of a function. A `TypeId` tells them apart,
+//! but differs between builds. So it is only a mark in the key, whose value then stays in this process.
+
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use once_cell::race::OnceBox;
 use xxhash_rust::xxh3::xxh3_64;
@@ -23,6 +28,11 @@ static SEEN: [OnceBox<Seen>; 31] = [const { OnceBox::new() }; 31];
 /// A type that a key of this process has had.
 struct Seen {
     name: &'static str,
+    /// The id of the first type with this name.
+    id: u64,
+    /// Whether the name stands for several types. The first type is right with either value, so this needs no
+    /// ordering.
+    is_ambiguous: AtomicBool,
     /// The escaped name, as keys have it.
     segment: String,
     /// The segment without modules.
@@ -32,10 +42,11 @@ struct Seen {
 
 impl Seen {
     #[cold]
-    fn new(name: &'static str) -> Self {
+    fn new(name: &'static str, id: u64) -> Self {
         let mut segment = String::new();
         escape_into(name, |piece| segment.push_str(piece));
-        Self { name, portable: without_modules(&segment, SEPARATOR), segment, next: OnceBox::new() }
+        let portable = without_modules(&segment, SEPARATOR);
+        Self { name, id, is_ambiguous: has_closure(name).into(), segment, portable, next: OnceBox::new() }
     }
 
     fn all() -> impl Iterator<Item = &'static Self> {
@@ -47,15 +58,29 @@ impl Seen {
     }
 }
 
+/// Whether a type is or contains a closure or an async block. A type that is declared inside one has a name.
+fn has_closure(name: &str) -> bool {
+    name.split("{{closure}}").skip(1).any(|rest| !rest.starts_with("::"))
+}
+
 /// Adds a type to [`SEEN`] if it is new. Call it before a key with this type is used, or an invalidation from
 /// another release could miss the entry.
-pub(crate) fn remember(name: &'static str) {
-    let new = || Box::new(Seen::new(name));
+///
+/// Returns whether its name is ambiguous. From then on that holds for the first type of the name too, because
+/// another process may have met them in the other order.
+pub(super) fn remember(name: &'static str, id: u64) -> bool {
+    let new = || Box::new(Seen::new(name, id));
     let mut seen = SEEN[name.len() % SEEN.len()].get_or_init(new);
     // The same name usually has the same address, which spares a call the comparison of the texts.
     while !std::ptr::eq(seen.name, name) && seen.name != name {
         seen = seen.next.get_or_init(new);
     }
+    let is_ambiguous = seen.is_ambiguous.load(Ordering::Relaxed);
+    if !is_ambiguous && seen.id != id {
+        seen.is_ambiguous.store(true, Ordering::Relaxed);
+        return true;
+    }
+    is_ambiguous
 }
 
 /// The first segment of a key, its types, each after a `:`, and the rest. The key may lack its version.

@@ -1,4 +1,4 @@
-//! The variant of an enum, in generic code that has no trait to ask it.
+//! The variant of an enum and the identity of a type, in generic code that has no trait to ask them.
 
 use std::hash::{Hash, Hasher};
 use std::mem::discriminant;
@@ -13,7 +13,16 @@ pub(crate) fn variant_of<T>(value: &T) -> u64 {
     number.finish()
 }
 
-/// Keeps the one integer that a discriminant writes.
+/// A number that tells a type from all others of this build, including those with the same name. Lifetimes do
+/// not count.
+#[inline]
+pub(crate) fn id_of_type<T: ?Sized>() -> u64 {
+    let mut number = Number(0);
+    typeid::of::<T>().hash(&mut number);
+    number.finish()
+}
+
+/// Keeps the one integer that a discriminant or a `TypeId` writes.
 struct Number(u64);
 
 impl Hasher for Number {

@@ -1,8 +1,8 @@
-//! Marks in keys: time zones, and the types that a signature does not name.
+//! Marks in keys: time zones, the order of maps, and the types that a signature does not name.
 //!
 //! A date-time is written in UTC. In another zone a mark follows, such as `%zone(3600)`, because a function
-//! may return something else there. So does `%type(u64)` for an `impl Trait`. An invalidation concerns the
-//! value, and so all zones and types:
+//! may return something else there. So does `%type(u64)` for an `impl Trait`. A map is written sorted,
+//! and another order counts as a zone. An invalidation concerns the value, and so all zones and types:
 //!
 //! - Other processes get the key without marks, which is its stored form.
 //! - An entry with marks has the tag of its instants, whose version each write of such a key bumps.
@@ -10,16 +10,20 @@
 
 use std::borrow::Cow;
 use std::fmt::Display;
-use std::sync::OnceLock;
+use std::hash::{BuildHasher, RandomState};
+use std::sync::{LazyLock, OnceLock};
 
 use foldhash::HashSet;
 
 use super::bytes::has_byte;
 use super::digest::head_of;
 use super::function::{function_of, split};
+use crate::base::platform::wall_clock;
 
 const BEGIN: &str = "%zone(";
 const BEGIN_OF_TYPE: &str = "%type(";
+/// No name of a type begins with `#`.
+const BEGIN_OF_LOCAL_TYPE: &str = "%type(#";
 pub(super) const END: char = ')';
 
 /// The escaped names of the functions whose keys may have marks of types.
@@ -55,6 +59,20 @@ pub(super) fn write_type_mark(name: &str, write: &mut dyn FnMut(&str)) {
     write(")");
 }
 
+/// Passes the mark of a type that only this process can identify to `write` in pieces.
+pub(super) fn write_local_mark(id: u64, write: &mut dyn FnMut(&str)) {
+    /// Another build may give the same id to another type.
+    static PROCESS: LazyLock<u64> = LazyLock::new(|| RandomState::new().hash_one(wall_clock()));
+    write(BEGIN_OF_LOCAL_TYPE);
+    write(itoa::Buffer::new().format(id ^ *PROCESS));
+    write(")");
+}
+
+/// Whether a key has a type that only this process can identify.
+pub(crate) fn has_local_mark(key: &str) -> bool {
+    has_byte(key, b'#') && key.contains(BEGIN_OF_LOCAL_TYPE)
+}
+
 /// Splits off the mark of a zone, if `text` starts with one.
 pub(super) fn split_mark(text: &str) -> Option<(&str, &str)> {
     if !text.starts_with(BEGIN) {
@@ -69,7 +87,8 @@ pub(crate) fn may_have_marks(key: &str) -> bool {
     // Only the arguments are searched, because the escaped `::` in the name of a function would look like a
     // time.
     let arguments = split(key).map_or(key, |(.., arguments)| arguments);
-    if may_have_time(arguments, key) {
+    let may_have_map = has_byte(arguments, b'{');
+    if may_have_map || may_have_time(arguments, key) {
         return true;
     }
     match WITH_TYPES.get() {

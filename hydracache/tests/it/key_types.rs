@@ -107,12 +107,12 @@ fn collections_are_told_apart_by_their_members() {
     assert_told_apart(&nested.map(|sets| sets.into_iter().map(BTreeSet::from_iter).collect::<HashSet<_>>()));
 }
 
-#[cached(tags = ["of:{ids}"])]
+#[cached(tags = [Tag::entity("of", ids)])]
 fn count(ids: &HashSet<u64>, query: &HashMap<u64, bool>) -> usize {
     ids.len() + query.len()
 }
 
-#[invalidates(tags = ["of:{ids}"])]
+#[invalidates(tags = [Tag::entity("of", ids)])]
 fn change(ids: &BTreeSet<u64>) {}
 
 #[test]

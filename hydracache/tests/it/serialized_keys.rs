@@ -2,7 +2,9 @@
 
 use std::collections::{BTreeMap, BinaryHeap, HashMap, HashSet};
 
-use hydracache::{Serialized, Tag, cached, invalidates};
+use hydracache::key::CacheKeyBuilder;
+use hydracache::{CacheOptions, HydraCache, Serialized, Tag, cached, invalidates};
+use indexmap::IndexMap;
 use serde::{Serialize, Serializer};
 use serde_json::json;
 
@@ -80,7 +82,6 @@ fn the_text_looks_like_rust() {
 struct Filter {
     ids: HashSet<u64>,
     heap: BinaryHeap<u64>,
-    #[serde(flatten)]
     rest: HashMap<String, HashSet<u64>>,
 }
 
@@ -100,7 +101,7 @@ fn by_parts(shop: u64, filter: &Filter) -> u64 {
 fn restock(filter: &Filter) {}
 
 #[test]
-fn the_order_of_maps_and_sets_does_not_count() {
+fn the_order_of_hashed_maps_and_sets_does_not_count() {
     assert_eq!((0..12).map(|first| key(Serialized(filter(first)))).collect::<HashSet<_>>().len(), 1);
     isolated_sync(|| {
         assert!((0..12).all(|first| by_parts(1, &filter(first)) == 13));
@@ -108,6 +109,92 @@ fn the_order_of_maps_and_sets_does_not_count() {
         restock(&filter(5));
         assert_eq!(by_parts::peek(1, &filter(0)), None);
     });
+}
+
+type Sort = IndexMap<&'static str, bool>;
+
+fn sort(columns: [&'static str; 3]) -> Sort {
+    columns.map(|column| (column, true)).into()
+}
+
+const ORDERS: [[&str; 3]; 3] = [["age", "id", "name"], ["name", "age", "id"], ["id", "name", "age"]];
+
+#[derive(Serialize)]
+struct Flattened<M> {
+    page: u8,
+    #[serde(flatten)]
+    rest: M,
+}
+
+#[test]
+fn each_order_of_an_ordered_map_has_its_own_entry() {
+    assert_told_apart(&ORDERS.map(sort).map(Serialized));
+    assert_told_apart(&ORDERS.map(|order| Serialized(HashMap::from([(1, vec![sort(order)])]))));
+    assert_told_apart(&ORDERS.map(|order| Serialized(Flattened { page: 1, rest: sort(order) })));
+    assert_eq!(key(Serialized(sort(ORDERS[0]))), r#"{"age"=true,"id"=true,"name"=true}"#);
+    assert_eq!(key(Serialized(BTreeMap::from([(9_u8, true), (10, true)]))), "{10u8=true,9u8=true}");
+}
+
+#[cached(key = (padding, Serialized(sort)), tags = [Tag::entity("sorted", Serialized(sort))])]
+fn order_by(padding: &str, sort: &Sort) -> Vec<&'static str> {
+    sort.keys().copied().collect()
+}
+
+#[invalidates(order_by(padding, sort))]
+fn by_key(padding: &str, sort: &Sort) {}
+
+#[invalidates(tags = [Tag::entity("sorted", Serialized(sort))])]
+fn by_tag(_: &str, sort: &Sort) {}
+
+#[test]
+fn an_invalidation_reaches_each_order() {
+    let all = ORDERS.map(sort);
+    // The second key is too long to be stored as it is.
+    for padding in [String::new(), "x".repeat(2_000)] {
+        isolated_sync(|| {
+            for (write, written) in
+                [by_key, by_tag].iter().flat_map(|write| all.iter().map(move |one| (write, one)))
+            {
+                assert_eq!(all.each_ref().map(|sort| order_by(&padding, sort)), ORDERS);
+                assert!(all.iter().all(|sort| order_by::peek(&padding, sort).is_some()));
+                write(&padding, written);
+                assert!(all.iter().all(|sort| order_by::peek(&padding, sort).is_none()));
+            }
+        });
+    }
+}
+
+#[test]
+fn an_invalidation_reaches_each_order_of_a_flattened_hash_map() {
+    type Query = Flattened<HashMap<String, u8>>;
+    #[cached(key = Serialized(query))]
+    fn search(query: &Query) {}
+
+    let query = || Flattened { page: 1, rest: (0..6).map(|id| (id.to_string(), id)).collect() };
+    let equal: Vec<Query> = (0..12).map(|_| query()).collect();
+    isolated_sync(|| {
+        equal.iter().for_each(search);
+        assert!(equal.iter().all(|query| search::peek(query).is_some()));
+        search::invalidate(&query()).fire();
+        assert!(equal.iter().all(|query| search::peek(query).is_none()));
+    });
+}
+
+#[tokio::test]
+async fn the_manual_api_keeps_the_order_too() {
+    let cache = HydraCache::local().build();
+    let keys = ORDERS.map(|order| CacheKeyBuilder::new().entity("query", Serialized(sort(order))).build());
+    for written in &keys {
+        for (place, key) in keys.iter().enumerate() {
+            let load = cache.get_or_insert_with(key, CacheOptions::new(), move || async move { place });
+            assert_eq!(load.await.unwrap(), place);
+            assert!(cache.contains_key(key).await);
+        }
+        cache.invalidate_key(written).await.unwrap();
+        for key in &keys {
+            assert!(!cache.contains_key(key).await);
+        }
+    }
 }
 
 struct Broken(u64);

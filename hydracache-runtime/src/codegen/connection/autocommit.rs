@@ -79,10 +79,14 @@ impl Answer<bool> {
 }
 
 impl Answer<Silent> {
-    /// Of the types without the method, only the connection of diesel-async may be in a transaction.
+    /// Of the types without the method, only the connection of diesel-async may be in a transaction. The
+    /// compiler decides these tests of the name, so a hit pays nothing for them.
     #[inline]
     pub fn __state<T: ?Sized>(self, connection: &Borrowed<'_, T>) -> TransactionState {
         let name = type_name::<T>();
+        if name.starts_with("sea_orm::") && name.ends_with("::RestrictedConnection") {
+            return TransactionState::Restricted(name);
+        }
         let can_pipeline = name.starts_with("diesel_async::") && name.ends_with("::AsyncPgConnection");
         // A transaction only lends its connection, so one that an `Arc` owns is in none.
         if can_pipeline && !has_shared_owner(connection.pointers) {

@@ -43,17 +43,21 @@ pub(in crate::codegen) enum ConnectionType {
     Single,
     /// Another type that is generic over a transaction or a borrowed connection, such as a repository.
     AroundTransaction,
+    /// The `RestrictedConnection` of SeaORM, or a type that is generic over one. It is in no transaction, but
+    /// checks the permissions of one user in each query.
+    Restricted,
     Other,
 }
 
 impl ConnectionType {
     /// In the order of the declaration, because [`of`](Self::of) uses the number of a variant as its index.
-    const ALL: [Self; 6] = [
+    const ALL: [Self; 7] = [
         Self::Pool,
         Self::Transaction,
         Self::PoolOrTransaction,
         Self::Single,
         Self::AroundTransaction,
+        Self::Restricted,
         Self::Other,
     ];
 
@@ -84,19 +88,22 @@ impl ConnectionType {
         while let Some(pointee) = pointee(rest) {
             rest = pointee;
         }
-        let outermost = Self::of_path(rest);
-        if outermost == Self::Other && Self::may_contain_transaction(rest) {
-            Self::AroundTransaction
-        } else {
-            outermost
+        match Self::of_path(rest) {
+            Self::Other if Self::may_contain_transaction(rest) => Self::AroundTransaction,
+            Self::Other if Self::Restricted.is_part_of(rest) => Self::Restricted,
+            outermost => outermost,
         }
+    }
+
+    /// Whether any path in the name is of this kind.
+    fn is_part_of(self, name: &str) -> bool {
+        let is_of_path = |c: char| c.is_alphanumeric() || c == '_' || c == ':';
+        name.split(|c| !is_of_path(c)).any(|path| Self::of_path(path) == self)
     }
 
     /// Whether any part of the name is a transaction, or a borrowed connection that may be in one.
     fn may_contain_transaction(name: &str) -> bool {
-        let is_of_path = |c: char| c.is_alphanumeric() || c == '_' || c == ':';
-        let mut paths = name.split(|c| !is_of_path(c));
-        if paths.any(|path| Self::of_path(path) == Self::Transaction) {
+        if Self::Transaction.is_part_of(name) {
             return true;
         }
         let mut borrowed = name.split("&mut ").skip(1);
@@ -110,7 +117,8 @@ impl ConnectionType {
             return Self::Other;
         }
         match path.rsplit(':').next().unwrap_or_default() {
-            "Pool" | "DatabaseConnection" | "RestrictedConnection" => Self::Pool,
+            "Pool" | "DatabaseConnection" => Self::Pool,
+            "RestrictedConnection" => Self::Restricted,
             "DatabaseExecutor" => Self::PoolOrTransaction,
             name if name.ends_with("Transaction") || name == "Savepoint" => Self::Transaction,
             name if name.ends_with("Connection") => Self::Single,

@@ -10,6 +10,6 @@
 
 pub mod autocommit;
 pub(super) mod connection_types;
-mod reports;
+pub(super) mod reports;
 pub(super) mod transaction;
 pub(super) mod undecided;

@@ -3,8 +3,9 @@
 use std::fmt;
 use std::panic::Location;
 
+use crate::functions::descriptors::call_site::CallSite;
 use crate::functions::runtime::with_problems;
-use crate::problem::{Finding, ProblemKind, report};
+use crate::problem::{Finding, ProblemKind, finding, report};
 
 /// Reports the write at `place`, with the general fix of the kind.
 #[cold]
@@ -16,4 +17,14 @@ pub(super) fn report_write(kind: ProblemKind, place: &Location<'_>, why: fmt::Ar
 #[cold]
 pub(super) fn report_finding(kind: ProblemKind, subject: &str, finding: &Finding) {
     with_problems(|all| report!(all, kind, subject, finding = finding));
+}
+
+/// Reports a cached function that has got the `RestrictedConnection` of SeaORM, in a type with this name.
+#[cold]
+pub(in crate::codegen) fn report_restricted_read(site: &'static CallSite, name: &str) {
+    let finding = finding!(
+        "the `{name}` of {site} checks permissions in each query, which a hit would skip",
+        fix = "check the permission before the call, and pass the `DatabaseConnection`"
+    );
+    report_finding(ProblemKind::Bypassed, site.name(), &finding);
 }

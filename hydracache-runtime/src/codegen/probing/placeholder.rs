@@ -3,8 +3,10 @@
 
 use std::fmt::{Display, Write as _};
 
+use crate::engine::all_engines;
 use crate::functions::checks::tags::may_be_formatted;
-use crate::key::tag::{forms, spelling};
+use crate::key::tag::spelling::{self, Program};
+use crate::key::tag::{forms, unreliable};
 use crate::key::{KeyBuf, KeySegment};
 
 /// The value of a placeholder. The inherent method takes precedence over [`NoDisplay`].
@@ -32,6 +34,21 @@ impl KeyBuf {
     /// Appends a value to a tag, escaped.
     #[doc(hidden)]
     pub fn push_placeholder<S: KeySegment + ?Sized>(&mut self, value: &S, display: Option<&dyn Display>) {
+        // The compiler has refused each list that is not behind a type parameter.
+        if S::IS_LIST {
+            self.push_list();
+        } else {
+            self.push_compared(value, display);
+        }
+    }
+
+    /// Makes the tag unknown, because a list may stand for a tag for each element.
+    #[cold]
+    fn push_list(&mut self) {
+        self.push_raw(unreliable::unknown().as_str());
+    }
+
+    fn push_compared<S: KeySegment + ?Sized>(&mut self, value: &S, display: Option<&dyn Display>) {
         let start = self.as_str().len();
         self.push_segment(value);
         compare(self.as_str(), start, display);
@@ -43,7 +60,7 @@ pub fn compare_id<S: KeySegment + ?Sized>(entity: &str, id: &S, display: Option<
     let mut tag = KeyBuf::for_tag();
     tag.push_raw(entity);
     tag.push_raw(":");
-    tag.push_placeholder(id, display);
+    tag.push_compared(id, display);
 }
 
 /// Records a tag that `format!` would spell differently, because a write with that spelling would miss the
@@ -54,6 +71,10 @@ fn compare(written: &str, start: usize, display: Option<&dyn Display>) {
     formatted.push_str(&written[..start]);
     let Ok(()) = write!(formatted, "{display}") else { return };
     if formatted != written && !forms::are_same(written, &formatted) {
-        spelling::record(written, &formatted, may_be_formatted);
+        spelling::record(written, &formatted, Program { may_format: may_be_formatted, check_entries_again });
     }
+}
+
+fn check_entries_again() {
+    all_engines().for_each(|engine| engine.validity.check_again());
 }

@@ -29,6 +29,12 @@ impl Kind {
     pub(in crate::key) const TIME_OF_TIME: Self = Self(15);
     #[cfg(feature = "time")]
     pub(in crate::key) const DATE_TIME_OF_TIME: Self = Self(16);
+    #[cfg(feature = "jiff")]
+    pub(in crate::key) const DATE_OF_JIFF: Self = Self(17);
+    #[cfg(feature = "jiff")]
+    pub(in crate::key) const TIME_OF_JIFF: Self = Self(18);
+    #[cfg(feature = "jiff")]
+    pub(in crate::key) const DATE_TIME_OF_JIFF: Self = Self(19);
     /// The marks between and before values, see `segment.rs`.
     pub(in crate::key) const NONE: Self = Self(20);
     pub(in crate::key) const SOME: Self = Self(21);
@@ -42,12 +48,16 @@ impl Kind {
     pub(in crate::key) const DURATION: Self = Self(27);
     pub(in crate::key) const SOCKET_V4: Self = Self(28);
     pub(in crate::key) const SOCKET_V6: Self = Self(29);
-    /// The address and the length of the name of a type.
+    /// The id of a type.
     pub(in crate::key) const TYPE: Self = Self(30);
     /// The kinds of earlier values are in a word. The next byte says in which.
     pub(super) const EARLIER: Self = Self(31);
     /// An empty string. Longer ones follow, up to [`MAX_TEXT`](super::MAX_TEXT).
     pub(super) const TEXT: u8 = 32;
+    /// The first kind after those of strings.
+    pub(in crate::key) const TIMESTAMP_OF_JIFF: Self = Self(122);
+    #[cfg(feature = "jiff")]
+    pub(in crate::key) const DURATION_OF_JIFF: Self = Self(123);
     /// Long values, by their fingerprints.
     pub(super) const LONG_TEXT: Self = Self(124);
     pub(in crate::key) const BYTES: Self = Self(125);

@@ -49,8 +49,10 @@ const ONLY_NUMBER: u64 = Kind::NUMBER.0 as u64 | Kind::LAST;
 
 const _: () = assert!((WORDS - HEAD).is_multiple_of(2), "the hash takes the words after the head in pairs");
 
-const _: () =
-    assert!(MAX_TEXT + (Kind::TEXT as usize) < Kind::LONG_TEXT.0 as usize, "each length has its own kind");
+const _: () = assert!(
+    MAX_TEXT + (Kind::TEXT as usize) < Kind::TIMESTAMP_OF_JIFF.0 as usize,
+    "each length has its own kind"
+);
 
 /// The values of a key. Only those of the same function in the same runtime can be compared, because the
 /// constant parts of a key are left out.

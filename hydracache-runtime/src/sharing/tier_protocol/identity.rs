@@ -19,7 +19,7 @@ use crate::engine::{Engine, EntrySettings};
 use crate::entry::Unfinished;
 use crate::entry::encoding::note;
 use crate::entry::value::Format;
-use crate::key::tag::EntryTags;
+use crate::key::tag::{EntryTags, unreliable};
 use crate::load::value_hook::{EntryOverrides, ValueHook};
 use crate::sharing::identity::Identity;
 use crate::sharing::terms::Terms;
@@ -97,6 +97,9 @@ impl SecondTier {
     /// invalidations the record would not notice.
     pub(super) async fn accept(&self, mut found: FoundInTier, takes: Takes<'_>) -> Option<FoundInTier> {
         let tags = takes(&found)?;
+        if unreliable::exist() && self.has_unreliable_tag(&found, &tags) {
+            return None;
+        }
         let missing = self.missing_markers(&found, &tags);
         if missing.is_empty() || planted(PlantedBug::NoMarkerCheck) {
             return Some(found);
@@ -116,6 +119,13 @@ impl SecondTier {
         }
         found.copy_use = found.copy_use.and(read.lease.as_ref());
         Some(found)
+    }
+
+    /// Whether a write may have missed the value, or one that it was made of.
+    fn has_unreliable_tag(&self, found: &FoundInTier, tags: &EntryTags) -> bool {
+        let markers = found.markers.iter().filter_map(|(name, _)| self.names.parts_of(name));
+        let of_record = markers.filter(|(kind, _)| *kind == "t").map(|(_, tag)| tag);
+        of_record.chain(tags.names()).any(unreliable::includes)
     }
 
     /// The names of the markers that the reader needs and the record lacks. For a record without a note, the

@@ -7,9 +7,10 @@
 mod parts;
 
 use std::any::type_name;
+use std::cell::Cell;
 use std::fmt;
 
-use serde::ser::{self, Serialize, Serializer};
+use serde::ser::{self, Serialize, SerializeMap as _, Serializer};
 
 use self::parts::Parts;
 use crate::key::{KeySegment, SegmentWriter};
@@ -33,11 +34,22 @@ impl ser::Error for Failure {
 }
 
 pub(super) type Text = Result<String, Failure>;
-type Begun = Result<Parts, Failure>;
+type Begun<'a> = Result<Parts<'a>, Failure>;
 type Name = &'static str;
 
-pub(super) fn text_of<T: Serialize + ?Sized>(value: &T) -> Text {
-    value.serialize(ToText)
+/// The texts of a value.
+pub(super) struct Texts {
+    /// With sorted maps, so that equal values have the same one.
+    pub(super) sorted: String,
+    /// With the maps in their own order. `None` if that is the sorted one, or means nothing.
+    pub(super) in_order: Option<String>,
+}
+
+pub(super) fn texts_of<T: Serialize + ?Sized>(value: &T) -> Result<Texts, Failure> {
+    let has_lost_order = Cell::new(false);
+    let sorted = value.serialize(ToText::Sorted { has_lost_order: &has_lost_order })?;
+    let in_order = if has_lost_order.get() { Some(value.serialize(ToText::InOrder)?) } else { None };
+    Ok(Texts { sorted, in_order })
 }
 
 /// The name of a type, a variant or a field. `#[serde(rename)]` allows any string, so a name that could be
@@ -74,16 +86,22 @@ fn number(value: impl KeySegment, suffix: &str) -> String {
     text + suffix
 }
 
-/// Whether equal values of this collection may differ in their order. serde has no notion of a set: only the
-/// name of the type shows it.
+/// Whether the order of this collection tells nothing that its members do not. serde has no such notion: only
+/// the name of the type shows it.
 fn is_unordered(collection: &str) -> bool {
     let path = collection.trim_start_matches('&').split('<').next().unwrap_or_default();
     let library = path.split("::").next();
     let name = path.rsplit("::").next();
-    matches!(library, Some("std" | "alloc" | "hashbrown")) && matches!(name, Some("HashSet" | "BinaryHeap"))
+    matches!(library, Some("std" | "alloc" | "hashbrown"))
+        && matches!(name, Some("HashSet" | "BinaryHeap" | "HashMap" | "BTreeMap"))
 }
 
-struct ToText;
+/// The serializer. Its variants differ in maps whose order may matter.
+#[derive(Clone, Copy)]
+enum ToText<'a> {
+    Sorted { has_lost_order: &'a Cell<bool> },
+    InOrder,
+}
 
 macro_rules! numbers {
     ($($method:ident($t:ty)),*) => {$(
@@ -93,16 +111,16 @@ macro_rules! numbers {
     )*};
 }
 
-impl Serializer for ToText {
+impl<'a> Serializer for ToText<'a> {
     type Ok = String;
     type Error = Failure;
-    type SerializeSeq = Parts;
-    type SerializeTuple = Parts;
-    type SerializeTupleStruct = Parts;
-    type SerializeTupleVariant = Parts;
-    type SerializeMap = Parts;
-    type SerializeStruct = Parts;
-    type SerializeStructVariant = Parts;
+    type SerializeSeq = Parts<'a>;
+    type SerializeTuple = Parts<'a>;
+    type SerializeTupleStruct = Parts<'a>;
+    type SerializeTupleVariant = Parts<'a>;
+    type SerializeMap = Parts<'a>;
+    type SerializeStruct = Parts<'a>;
+    type SerializeStructVariant = Parts<'a>;
 
     numbers! {
         serialize_u8(u8), serialize_u16(u16), serialize_u32(u32), serialize_u64(u64), serialize_u128(u128),
@@ -133,7 +151,7 @@ impl Serializer for ToText {
     }
 
     fn serialize_some<T: Serialize + ?Sized>(self, value: &T) -> Text {
-        Ok(format!("Some[{}]", text_of(value)?))
+        Ok(format!("Some[{}]", value.serialize(self)?))
     }
 
     fn serialize_unit(self) -> Text {
@@ -149,7 +167,7 @@ impl Serializer for ToText {
     }
 
     fn serialize_newtype_struct<T: Serialize + ?Sized>(self, of: Name, value: &T) -> Text {
-        Ok(format!("{}({})", name(of), text_of(value)?))
+        Ok(format!("{}({})", name(of), value.serialize(self)?))
     }
 
     fn serialize_newtype_variant<T: Serialize + ?Sized>(
@@ -159,40 +177,48 @@ impl Serializer for ToText {
         which: Name,
         value: &T,
     ) -> Text {
-        Ok(format!("{}({})", variant(of, which), text_of(value)?))
+        Ok(format!("{}({})", variant(of, which), value.serialize(self)?))
     }
 
-    fn serialize_seq(self, _: Option<usize>) -> Begun {
-        Ok(Parts::list())
+    fn serialize_seq(self, _: Option<usize>) -> Begun<'a> {
+        Ok(Parts::list(self))
     }
 
     fn collect_seq<I: IntoIterator<Item: Serialize>>(self, members: I) -> Text {
-        let mut parts = if is_unordered(type_name::<I>()) { Parts::set() } else { Parts::list() };
+        let mut parts = if is_unordered(type_name::<I>()) { Parts::set(self) } else { Parts::list(self) };
         members.into_iter().try_for_each(|member| parts.add(&member))?;
         Ok(parts.finish())
     }
 
-    fn serialize_tuple(self, _: usize) -> Begun {
-        Ok(Parts::tuple(String::new()))
+    fn serialize_tuple(self, _: usize) -> Begun<'a> {
+        Ok(Parts::tuple(self, String::new()))
     }
 
-    fn serialize_tuple_struct(self, of: Name, _: usize) -> Begun {
-        Ok(Parts::tuple(name(of)))
+    fn serialize_tuple_struct(self, of: Name, _: usize) -> Begun<'a> {
+        Ok(Parts::tuple(self, name(of)))
     }
 
-    fn serialize_tuple_variant(self, of: Name, _: u32, which: Name, _: usize) -> Begun {
-        Ok(Parts::tuple(variant(of, which)))
+    fn serialize_tuple_variant(self, of: Name, _: u32, which: Name, _: usize) -> Begun<'a> {
+        Ok(Parts::tuple(self, variant(of, which)))
     }
 
-    fn serialize_map(self, _: Option<usize>) -> Begun {
-        Ok(Parts::map(String::new()))
+    fn serialize_map(self, _: Option<usize>) -> Begun<'a> {
+        // The map may be ordered, or have an ordered one flattened into it.
+        Ok(Parts::ordered_map(self))
     }
 
-    fn serialize_struct(self, of: Name, _: usize) -> Begun {
-        Ok(Parts::map(name(of)))
+    fn collect_map<K: Serialize, V: Serialize, I: IntoIterator<Item = (K, V)>>(self, entries: I) -> Text {
+        let is_unordered = is_unordered(type_name::<I>());
+        let mut parts = if is_unordered { Parts::map(self, String::new()) } else { Parts::ordered_map(self) };
+        entries.into_iter().try_for_each(|(key, value)| parts.serialize_entry(&key, &value))?;
+        Ok(parts.finish())
     }
 
-    fn serialize_struct_variant(self, of: Name, _: u32, which: Name, _: usize) -> Begun {
-        Ok(Parts::map(variant(of, which)))
+    fn serialize_struct(self, of: Name, _: usize) -> Begun<'a> {
+        Ok(Parts::map(self, name(of)))
+    }
+
+    fn serialize_struct_variant(self, of: Name, _: u32, which: Name, _: usize) -> Begun<'a> {
+        Ok(Parts::map(self, variant(of, which)))
     }
 }
