@@ -227,6 +227,14 @@ pub(crate) fn is_number_or_text(ty: &Type) -> bool {
     }
 }
 
+/// Whether a type is a slice, or a reference to one.
+pub(crate) fn is_slice(ty: &Type) -> bool {
+    match ty {
+        Type::Reference(reference) => is_slice(&reference.elem),
+        _ => matches!(ty, Type::Slice(_)),
+    }
+}
+
 /// Whether a type is surely `Clone`.
 pub(crate) fn is_clone(ty: &Type) -> bool {
     is_copy(ty) || is_one_of(ty, "String")

@@ -74,6 +74,11 @@ fn a_write_with_a_list_behind_a_type_parameter_reaches_each_element() {
         assert_eq!(versions(), [1, 0, 0]);
         block(&source, [2, 3]);
         assert_eq!(versions()[1..], [2, 2]);
+        let problems = Runtime::current().problems();
+        assert!(
+            matches!(&problems[..], [one] if one.contains("`member:..` has a `[i32; 2]`")),
+            "{problems:?}"
+        );
     });
 }
 

@@ -16,7 +16,7 @@ use crate::cached::key_parts::KeyPart;
 use crate::cached::signature::{Argument, Signature};
 use crate::diagnostics::{Errors, generated, respanned};
 use crate::parsing::template::{self, Piece};
-use crate::parsing::types::{is_number_or_text, opaque};
+use crate::parsing::types::{is_number_or_text, is_slice, opaque};
 use crate::parsing::values::{root, words_of};
 
 /// The string of a key or a tag.
@@ -156,7 +156,8 @@ fn cast_to(target: &syn::Type, value: &TokenStream, span: Span) -> TokenStream {
     quote_spanned!(generated(span)=> __key.push_segment(&#runtime::cast::<#target>(#value));)
 }
 
-/// Like [`placeholder`], for a reference. The runtime compares the text with what `format!` would write.
+/// Like [`placeholder`], for a reference. The runtime refuses a list, and compares the text with what
+/// `format!` would write.
 fn compared(value: &TokenStream, span: Span) -> TokenStream {
     let runtime = runtime_at(span);
     quote_spanned! {generated(span)=>
@@ -390,13 +391,22 @@ impl<'a> Segments<'a> {
             return self.written.parts.push(Part::Statement(statement));
         }
         let value = self.reference(&expr);
-        let is_primitive =
-            |argument: &Argument| whole(&expr) == Some(&argument.name) && is_number_or_text(&argument.ty);
-        self.written.parts.push(if self.is_tag && !self.signature.arguments.iter().any(is_primitive) {
+        self.written.parts.push(if self.is_tag && !self.is_primitive(&expr) {
             Part::Statement(compared(&value, expr.span()))
         } else {
             Part::Segment(value, expr.span())
         });
+    }
+
+    /// Whether a placeholder is surely one number or string, which needs no probe.
+    fn is_primitive(&self, expr: &Expr) -> bool {
+        let mut arguments = self.signature.arguments.iter();
+        let Some(argument) = arguments.find(|argument| whole(expr) == Some(&argument.name)) else {
+            return false;
+        };
+        let is_bulk =
+            matches!(self.arguments, Arguments::References { bulk } if bulk == Some(&argument.name));
+        is_number_or_text(&argument.ty) && (is_bulk || !is_slice(&argument.ty))
     }
 
     /// Lets a placeholder name an argument also if the template comes from outside of the macro that defines

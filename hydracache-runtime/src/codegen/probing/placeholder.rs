@@ -1,13 +1,17 @@
 //! Compares the placeholders of tags with what `format!` would write. A hit writes no tags, and so pays
 //! nothing.
 
+use std::any::type_name;
 use std::fmt::{Display, Write as _};
 
+use crate::base::error::key_preview;
 use crate::engine::all_engines;
 use crate::functions::checks::tags::may_be_formatted;
+use crate::functions::runtime::with_problems;
 use crate::key::tag::spelling::{self, Program};
 use crate::key::tag::{forms, unreliable};
 use crate::key::{KeyBuf, KeySegment};
+use crate::problem::{ProblemKind, finding, report};
 
 /// The value of a placeholder. The inherent method takes precedence over [`NoDisplay`].
 #[derive(Debug)]
@@ -36,7 +40,7 @@ impl KeyBuf {
     pub fn push_placeholder<S: KeySegment + ?Sized>(&mut self, value: &S, display: Option<&dyn Display>) {
         // The compiler has refused each list that is not behind a type parameter.
         if S::IS_LIST {
-            self.push_list();
+            self.push_list(type_name::<S>());
         } else {
             self.push_compared(value, display);
         }
@@ -44,7 +48,15 @@ impl KeyBuf {
 
     /// Makes the tag unknown, because a list may stand for a tag for each element.
     #[cold]
-    fn push_list(&mut self) {
+    fn push_list(&mut self, list: &str) {
+        let name = key_preview(unreliable::name_of(self.as_str()));
+        let finding = finding!(
+            "a tag `{name}:..` has a `{list}` in a placeholder, so a read with it is not cached, and a write \
+             with it flushes the cache",
+            fix = "give each element its own tag with a loop in the attribute, or use `Tag::entity` if the \
+                   list is one id"
+        );
+        with_problems(|all| report!(all, ProblemKind::Bypassed, list, finding = &finding));
         self.push_raw(unreliable::unknown().as_str());
     }
 

@@ -56,6 +56,6 @@ pub(crate) fn has_name(name: &str) -> bool {
 }
 
 /// The first segment of a tag. Empty if the tag has only one.
-pub(super) fn name_of(tag: &str) -> &str {
+pub(crate) fn name_of(tag: &str) -> &str {
     tag.split_once(':').map_or("", |(name, _)| name)
 }

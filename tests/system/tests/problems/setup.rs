@@ -174,7 +174,8 @@ pub(crate) async fn two_spellings(cured: bool) -> Runtime {
 
     let runtime = installed(local());
     let tag = || if cured { Tag::entity("shelf", Id(7)) } else { format!("shelf:{}", Id(7)).into() };
-    assert_eq!(is_reached(|| shelf(Id(7)), || runtime.default_cache().invalidate_tag(tag()).fire()), cured);
+    assert!(is_reached(|| shelf(Id(7)), || runtime.default_cache().invalidate_tag(tag()).fire()));
+    assert_eq!(shelf::peek(Id(7)).is_some(), cured, "whether it is still cached");
     runtime
 }
 
