@@ -64,7 +64,7 @@ fn as_format(text: &LitStr) -> String {
         match piece {
             Piece::Text(plain) => format += &plain.replace('{', "{{").replace('}', "}}"),
             Piece::Value(name @ Expr::Path(_)) => {
-                format.extend(["{", spelled(&name).trim_start_matches("r#"), "}"])
+                format.extend(["{", spelled(&name).trim_start_matches("r#"), "}"]);
             }
             Piece::Value(value) => {
                 format += "{}";

@@ -170,7 +170,9 @@ impl Visit<'_> for Reads {
             self.visit_expr(&tested);
             return self.in_scope(|reads| {
                 reads.visit_pat(&pattern);
-                guard.iter().for_each(|guard| reads.visit_expr(guard));
+                if let Some(guard) = &guard {
+                    reads.visit_expr(guard);
+                }
             });
         }
         let Some(arguments) = Arguments::of(call) else {
