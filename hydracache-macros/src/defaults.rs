@@ -47,8 +47,6 @@ pub(crate) struct Defaults {
     /// The value of `crate`.
     pub(crate) facade: Option<Path>,
     pub(crate) independent: Option<bool>,
-    /// The names of the arguments of all methods in the block.
-    pub(crate) arguments: Vec<String>,
     given: Given,
 }
 

@@ -71,7 +71,8 @@ fn state(name: &'static str, variant: Option<u64>, is_connection: bool) -> Trans
 }
 
 impl TransactionState {
-    /// Whether a call of the function may use the cache. Warns once if the argument cannot tell, or checks permissions.
+    /// Whether a call of the function may use the cache. Warns once if the argument cannot tell, or checks
+    /// permissions.
     #[inline]
     pub fn may_cache(&self, site: &'static CallSite) -> bool {
         match self {

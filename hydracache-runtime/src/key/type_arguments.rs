@@ -14,9 +14,12 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use once_cell::race::OnceBox;
 use xxhash_rust::xxh3::xxh3_64;
 
+use super::buffer::KeyBuf;
+use super::compact::Kind;
 use super::definitions::Declared;
 use super::function::function_of;
 use super::segment::escape_into;
+use super::{SegmentWriter, zones};
 use crate::base::type_names::without_modules;
 
 /// `::` in a segment.
@@ -24,6 +27,40 @@ const SEPARATOR: &str = "%3A%3A";
 
 /// The types that keys of this process have had. The lists only grow, so that a call takes no lock.
 static SEEN: [OnceBox<Seen>; 31] = [const { OnceBox::new() }; 31];
+
+impl KeyBuf {
+    /// Appends the name of the type with this id as a segment.
+    #[inline(always)]
+    pub(crate) fn push_type(&mut self, name: &'static str, id: u64) {
+        let before = self.begin_segment();
+        let wants_text = self.add_compact_value(Kind::TYPE, [id]);
+        self.end_segment(before);
+        if wants_text {
+            SegmentWriter::stack(self).escaped(name);
+            self.tell_namesakes_apart(name, id);
+        }
+    }
+
+    /// Appends the name of the type with this id as a mark, see `zones.rs`.
+    #[inline(always)]
+    pub(crate) fn push_type_mark(&mut self, name: &'static str, id: u64) {
+        // The name may also show the parameters of a trait, which the id lacks. It is static, so its address
+        // identifies it without a look at its bytes.
+        let wants_text = self.add_compact_value(Kind::TYPE, [id ^ name.as_ptr().addr() as u64]);
+        if wants_text {
+            zones::write_type_mark(name, &mut |piece| self.push_raw(piece));
+            self.tell_namesakes_apart(name, id);
+        }
+    }
+
+    /// Appends the id of a type if its name does not identify it.
+    fn tell_namesakes_apart(&mut self, name: &'static str, id: u64) {
+        let is_ambiguous = remember(name, id);
+        if is_ambiguous {
+            zones::write_local_mark(id, &mut |piece| self.push_raw(piece));
+        }
+    }
+}
 
 /// A type that a key of this process has had.
 struct Seen {

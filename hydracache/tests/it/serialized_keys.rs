@@ -180,6 +180,18 @@ fn an_invalidation_reaches_each_order_of_a_flattened_hash_map() {
     });
 }
 
+#[test]
+fn the_entries_of_a_hash_map_have_no_order_behind_serialize_with() {
+    fn doubled<S: serde::Serializer>(map: &HashMap<u8, u8>, to: S) -> Result<S::Ok, S::Error> {
+        to.collect_map(map.iter().map(|(key, value)| (key, 2 * value)))
+    }
+    #[derive(Serialize)]
+    struct Query(#[serde(serialize_with = "doubled")] HashMap<u8, u8>);
+
+    let keys = [(); 12].map(|()| key(Serialized(Query((0..6).map(|id| (id, id)).collect()))));
+    assert!(keys.iter().all(|key| *key == keys[0]), "{keys:?}");
+}
+
 #[tokio::test]
 async fn the_manual_api_keeps_the_order_too() {
     let cache = HydraCache::local().build();

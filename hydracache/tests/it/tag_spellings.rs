@@ -115,6 +115,44 @@ fn a_write_that_formats_in_its_attribute_leaves_nothing_stale() {
     });
 }
 
+#[test]
+fn a_finding_without_a_colon_spares_other_tags() {
+    #[cached(tags = ["unspaced-{id}"])]
+    fn member(id: Id) {}
+    #[cached(tags = ["settings"])]
+    fn settings() {}
+
+    isolated_sync(|| {
+        (member(Id(7)), settings());
+        Runtime::current().default_cache().invalidate_tag("unspaced-007").fire();
+        assert_eq!((member::peek(Id(7)), settings::peek()), (None, Some(())));
+    });
+}
+
+#[test]
+fn templates_alone_and_a_helper_with_entity_stay_cached() {
+    #[derive(Clone, Copy, KeySegment)]
+    struct Page(u8);
+    impl std::fmt::Display for Page {
+        fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+            write!(f, "{}", self.0 + 1)
+        }
+    }
+    fn leaf_tag(page: Page) -> Tag {
+        Tag::entity("leaf", page)
+    }
+    #[cached(tags = ["leaf:{page}"])]
+    fn read(page: Page) {}
+    #[invalidates(tags = [leaf_tag(page)])]
+    fn write(page: Page) {}
+
+    isolated_sync(|| {
+        [0, 1, 2].map(Page).into_iter().for_each(read);
+        write(Page(2));
+        assert_eq!([0, 1, 2].map(|page| read::peek(Page(page)).is_some()), [true, true, false]);
+    });
+}
+
 #[tokio::test]
 async fn a_finding_ends_the_values_of_its_name_and_those_made_of_them_in_each_cache() {
     #[cached(skip(source), tags = ["spelled-team:{id}"])]

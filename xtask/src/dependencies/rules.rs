@@ -89,7 +89,7 @@ const TABLE: &[Row] = &[
     },
     Row {
         folder: "tests/orms",
-        ours: &[CHECK, TEST_TOOLS, "tests/services/garden", "tests/services/lending"],
+        ours: &["hydracache", CHECK, TEST_TOOLS, "tests/services/garden", "tests/services/lending"],
         optional: &[],
     },
     Row { folder: TRACES, ours: &[], optional: &[] },

@@ -55,7 +55,8 @@ pub(crate) fn has_name(name: &str) -> bool {
     std::iter::successors(NAMES.get(), |known| known.next.get()).any(|known| known.text == name)
 }
 
-/// The first segment of a tag. Empty if the tag has only one.
+/// The first segment of a tag, or its first word if it has only one segment: `member` for `member-7`.
 pub(crate) fn name_of(tag: &str) -> &str {
-    tag.split_once(':').map_or("", |(name, _)| name)
+    let end = tag.find(':').or_else(|| tag.find(|letter: char| !letter.is_alphabetic()));
+    &tag[..end.unwrap_or(tag.len())]
 }

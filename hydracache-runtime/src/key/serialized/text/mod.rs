@@ -96,6 +96,12 @@ fn is_unordered(collection: &str) -> bool {
         && matches!(name, Some("HashSet" | "BinaryHeap" | "HashMap" | "BTreeMap"))
 }
 
+/// Whether the entries come from a `HashMap`, as in a `serialize_with` that passes `map.iter()` on.
+fn iterates_over_hash_map(entries: &str) -> bool {
+    let source = entries.trim_start_matches("core::iter::adapters::map::Map<");
+    source.starts_with("std::collections::hash::map::") || source.starts_with("hashbrown::map::")
+}
+
 /// The serializer. Its variants differ in maps whose order may matter.
 #[derive(Clone, Copy)]
 enum ToText<'a> {
@@ -208,7 +214,7 @@ impl<'a> Serializer for ToText<'a> {
     }
 
     fn collect_map<K: Serialize, V: Serialize, I: IntoIterator<Item = (K, V)>>(self, entries: I) -> Text {
-        let is_unordered = is_unordered(type_name::<I>());
+        let is_unordered = is_unordered(type_name::<I>()) || iterates_over_hash_map(type_name::<I>());
         let mut parts = if is_unordered { Parts::map(self, String::new()) } else { Parts::ordered_map(self) };
         entries.into_iter().try_for_each(|(key, value)| parts.serialize_entry(&key, &value))?;
         Ok(parts.finish())
