@@ -18,13 +18,13 @@ struct User {
     name: String,
 }
 
-#[cached(name = "users.get", skip(db), tags = ["user:{id}"], ttl = "5m", adopt = "clone")]
+#[cached(name = "users.get", skip(db), tags = ["user:{id}"], ttl = "5m")]
 async fn user(db: &SqlitePool, id: i64) -> sqlx::Result<Option<User>> {
     let query = sqlx::query_as("select id, name from users where id = $1").bind(id);
     Ok(query.fetch_optional(db).await?.map(|(id, name)| User { id, name }))
 }
 
-#[cached(name = "users.all", skip(db), tags = ["users"], ttl = "5m", adopt = "clone")]
+#[cached(name = "users.all", skip(db), tags = ["users"], ttl = "5m")]
 async fn all_users(db: &SqlitePool) -> sqlx::Result<Vec<User>> {
     let rows = sqlx::query_as("select id, name from users order by id").fetch_all(db).await?;
     Ok(rows.into_iter().map(|(id, name)| User { id, name }).collect())

@@ -14,7 +14,7 @@ an expired page: 429                                300        1
 an expired page: 500                                300        1
 an expired page: 403                                300        1
 an expired page: 404                                300        1
-an expired page: silence, callers wait 2 s          288        3
+an expired page: silence, callers wait 2 s          300        1
 a new page: 429                                       0       60
 a new page: answers take 3 s, callers wait 2 s      293        2
 an expired user: healthy                            300        1

@@ -165,6 +165,28 @@ fn an_expired_page_is_revalidated() {
         }
         assert_eq!(Runtime::current().problems(), [""; 0]);
     });
+    a_caller_expires_with_the_page_unless_it_opts_out();
+}
+
+/// No test of its own, because it shares the counters of requests.
+fn a_caller_expires_with_the_page_unless_it_opts_out() {
+    #[cached(ttl = "1h")]
+    async fn title(url: &str) -> bool {
+        page(url).await.is_ok()
+    }
+    #[cached(ttl = "1h", inherit_ttl = false)]
+    async fn summary(url: &str) -> bool {
+        page(url).await.is_ok()
+    }
+    simulate(async {
+        for (url, loads) in [("/max-age=55", (2, 1)), ("/max-age=0", (2 + 8, 2))] {
+            for _ in 0..8 {
+                assert!(title(url).await && summary(url).await);
+                sleep(10 * SECOND).await;
+            }
+            assert_eq!((title::stats().loads, summary::stats().loads), loads, "{url}");
+        }
+    });
 }
 
 async fn run_pull(_image: &str) -> Result<(), PullError> {
@@ -241,7 +263,7 @@ async fn exchange_for_user(refresh_token: &str) -> Result<Tokens, Error> {
 
 #[cached(
     key = hex::encode(Sha256::digest(&refresh_token)), ttl = "30s", errors = "30s",
-    hedge = false, independent, max_capacity = 10_000, memory_only, audit = false
+    adopt = true, hedge = false, independent, max_capacity = 10_000, memory_only, audit = false
 )]
 async fn redeem(refresh_token: String) -> Result<Tokens, Error> {
     exchange_for_user(&refresh_token).await

@@ -145,7 +145,7 @@ fn clock_of<'a>(program: &Program<'a>, id: FunctionId) -> Option<&'a str> {
         read.follows.iter().filter(|&&inner| has_closure(inner)).find_map(|inner| program.reads[inner].clock);
     let inherits = || {
         let all = program.cached_attribute(id).map(options).unwrap_or_default();
-        ttl(id).is_none() || all.iter().any(|option| option[0].to_string() == "inherit_ttl")
+        !all.iter().any(|option| option.iter().map(ToString::to_string).eq(["inherit_ttl", "=", "false"]))
     };
     read.clock.or(of_inner.filter(|_| !inherits()))
 }

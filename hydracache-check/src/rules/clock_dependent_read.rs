@@ -31,9 +31,9 @@ pub(crate) fn question(run: &Run, read: FunctionId) -> Vec<String> {
         );
     } else {
         lines.push(format!(
-            "`{name}` has its own `ttl`, so it outlives an inner value that ends with the clock [clock_dependent_read]"
+            "`{name}` has `inherit_ttl = false`, so it outlives an inner value that ends with the clock [clock_dependent_read]"
         ));
-        lines.push(format!("fix: add `inherit_ttl` to `{name}`"));
+        lines.push(format!("fix: remove `inherit_ttl = false` from `{name}`"));
     }
     lines.push(format!(
         "or, if it may lag for a fixed `ttl`: add `.allow_clock({name:?}, \"why\")` to the check"

@@ -172,7 +172,10 @@ fn the_fix_mode_writes_the_tags_of_a_possible_dependency() {
     );
     let copy = Checkout::of("offers", OFFERS, &[("store/lib.rs", &store)]);
     assert_contains(&copy.fix().unwrap_err(), "store/lib.rs: changed the attributes of `f`");
-    assert_contains(&copy.linked_text(), r#"#[cached(ttl = "5m", tags = ["offers.rows"])]"#);
+    assert_contains(
+        &copy.linked_text(),
+        r#"#[cached(ttl = "5m", inherit_ttl = false, tags = ["offers.rows"])]"#,
+    );
 }
 
 #[test]

@@ -284,13 +284,13 @@ fn an_advisory_lock_is_listed() {
 }
 
 #[test]
-fn a_caller_with_its_own_ttl_outlives_a_ttl_closure() {
+fn only_a_caller_that_inherits_nothing_outlives_a_ttl_closure() {
     let store = format!(
         r#"fn load_with_end() {{ query("select 1 from offers where ends_at > now()"); }} {DELETE}
         fn load() {{ programs::offers::until_its_end(1) }} fn load_whole() {{ programs::offers::until_its_end(1) }}"#
     );
     let project = Project::with_store(&store, "");
-    assert_contains(&failures(project.with_offers()), "fix: add `inherit_ttl` to `offer`");
+    assert_contains(&failures(project.with_offers()), "fix: remove `inherit_ttl = false` from `offer`");
     assert_eq!(listed(project.with_offers(), CLOCK), "offer (`now()`)");
 }
 

@@ -17,8 +17,8 @@ use crate::query::DbQuery;
 ///
 /// # Cancellation
 ///
-/// A running closure cannot be stopped. If the caller is dropped, the load continues, and its result is
-/// cached.
+/// A running closure cannot be stopped. If the caller is dropped, the closure runs to its end, but its
+/// result is cached only with [`adopt`](DbQuery::adopt).
 ///
 /// # Panics
 ///

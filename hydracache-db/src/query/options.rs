@@ -179,6 +179,13 @@ macro_rules! query_options_methods {
             self
         }
 
+        /// Lets the query finish and fill the cache if its caller is dropped. It keeps its connection
+        /// meanwhile. A read on a connection that the caller lends always ends with its caller.
+        pub fn adopt(mut self) -> Self {
+            self.query_options_mut().change(hydracache_runtime::CacheOptions::adopt);
+            self
+        }
+
         /// Sets when the result is refreshed, when stale results may be returned, and how long a load may
         /// take.
         pub fn refresh_policy(mut self, refresh: $crate::RefreshPolicy) -> Self {

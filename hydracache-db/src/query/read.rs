@@ -29,8 +29,8 @@ pub(crate) struct CacheRead<V> {
 impl<V: CacheValue> CacheRead<V> {
     /// Returns the cached value, or runs `load` and caches its result.
     ///
-    /// The load is detached: it continues when the caller is dropped, for the other callers that wait for it.
-    pub(crate) async fn load_detached<E, F, Fut>(self, load: F) -> Result<V>
+    /// The load owns its data, so a refresh or `adopt` can move it to the background.
+    pub(crate) async fn load_owned<E, F, Fut>(self, load: F) -> Result<V>
     where
         E: Into<BoxError>,
         F: FnOnce(&Context) -> Fut,

@@ -30,7 +30,7 @@ where
     ///
     /// # Cancel safety
     ///
-    /// On a `DatabaseConnection`, the load continues when the caller is dropped, unless all connections of
+    /// On a `DatabaseConnection`, a load with `adopt` continues when the caller is dropped, unless all connections of
     /// the pool are in use and no other caller waits for it. In a transaction, it is cancelled, and its
     /// result is not cached.
     #[track_caller]
@@ -137,7 +137,7 @@ async fn run<V: CacheValue>(
             read.check_statement(Some(&statement.sql), at);
             let load =
                 async move { queue_for_query(&pool, fetch(&DatabaseExecutor::from(&pool), statement)).await };
-            read.load_detached(|_| load).await
+            read.load_owned(|_| load).await
         }
         RunOn::Transaction(transaction, fills) => {
             let load = || async move { fetch(&DatabaseExecutor::from(transaction), statement).await };

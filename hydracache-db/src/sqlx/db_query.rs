@@ -17,7 +17,7 @@ use crate::query::{CacheRead, DbMany, DbQuery, TransactionState, existing};
 
 /// Cached reads with queries of sqlx.
 ///
-/// - On a pool, the load takes a connection only on a miss, and continues when the caller is dropped. If it
+/// - On a pool, the load takes a connection only on a miss. With `adopt`, it continues when the caller is dropped. If it
 ///   has no connection yet, it continues only as long as other callers wait for it.
 /// - On a connection, the load is cancelled with the caller, who never waits for another caller's load.
 /// - Inside a transaction, the read bypasses the cache, unless
@@ -188,7 +188,7 @@ where
                 let mut connection = queue_for_connection(pool.acquire()).await?;
                 fetch(query, &mut connection).await
             };
-            read.load_detached(|_| load).await
+            read.load_owned(|_| load).await
         }
         RunOn::Connection(connection) => {
             let transaction = TransactionState::of_connection(connection.is_in_transaction());

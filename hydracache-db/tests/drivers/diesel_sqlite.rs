@@ -115,7 +115,7 @@ async fn a_panic_of_the_closure_continues_in_the_caller() {
 async fn concurrent_readers_share_a_closure_that_outlives_them() {
     let (cache, gate) = (users(), Arc::new(std::sync::Barrier::new(2)));
     let read = |gate: Option<Arc<std::sync::Barrier>>| {
-        let read = cache.entity::<String>("user", 42);
+        let read = cache.entity::<String>("user", 42).adopt();
         read.diesel_one(move || {
             gate.map(|gate| gate.wait());
             Ok::<_, Error>("Ada".to_owned())

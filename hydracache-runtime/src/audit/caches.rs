@@ -84,7 +84,7 @@ fn concerns(engine: &Engine, home: &Engine, entry: &Entry) -> bool {
     }
     let Some(table) = engine.known_version_table() else { return false };
     let Some(dependencies) = entry.dependencies() else { return false };
-    dependencies.others().any(|other| std::ptr::eq(other, Arc::as_ptr(table)))
+    dependencies.others().any(|other| Arc::ptr_eq(other, table))
 }
 
 /// Called after each change of any cache. Excuses the suspects that the change reaches, in all audits.

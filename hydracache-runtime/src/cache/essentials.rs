@@ -45,12 +45,8 @@ impl HydraCache {
     ///
     /// # Cancel safety
     ///
-    /// If the caller is dropped inside a tokio runtime, the load continues in the background, for up to 60
-    /// seconds. Outside a runtime the load is dropped too, and one of the waiting callers runs its own
-    /// loader. The same happens if 256 such loads are running. Both limits are settings of the cache: see
-    /// [`detached_load_timeout`](crate::LocalBuilder::detached_load_timeout) and
-    /// [`max_detached_loads`](crate::LocalBuilder::max_detached_loads).
-    #[doc(alias = "try_get_with")]
+    /// If the caller is dropped, so is its load, and one of the waiting callers runs its own loader. With
+    /// [`CacheOptions::adopt`], the load continues in the background instead.
     pub async fn get_or_load<T, E, F, Fut>(
         &self,
         key: impl AsRef<str>,

@@ -41,12 +41,6 @@ impl Reads {
             for (version_table, one) in std::mem::take(&mut state.absent).into_values() {
                 all.of_cache(&version_table).add(one.kind, &one.version, one.stamp);
             }
-            // A local cache that the loader has built and dropped will not change any more, so it is left
-            // out. A dependency that is broken already must stay.
-            all.caches.retain(|cache| {
-                let holds_for_good = cache.version_table.is_closed() && cache.all().all(Dependency::holds);
-                !holds_for_good
-            });
             for cache in &mut all.caches {
                 cache.compact();
                 cache.versions.shrink_to_fit();

@@ -5,6 +5,7 @@ use std::sync::{OnceLock, Weak};
 
 use super::names::{Kind, Written, name_prefix};
 use super::recent_changes::RecentChanges;
+use crate::base::ids::next_id;
 use crate::base::sync::{Arc, Ordering, PlainMutex};
 use crate::base::time::clock::{Clock, Tick};
 use crate::key::tag::{TagTable, TagVersion};
@@ -26,6 +27,8 @@ const SELF_INVALIDATIONS: u64 = 3;
 
 #[derive(Debug)]
 pub(crate) struct KeyVersionTable {
+    /// A younger table has a higher one.
+    id: u64,
     pub(super) clock: Arc<dyn Clock>,
     pub(super) lease: Option<Weak<dyn ClusterLease>>,
     pub(super) reader_leases: Arc<ReaderLeases>,
@@ -41,7 +44,8 @@ pub(crate) struct KeyVersionTable {
     /// Some keys whose last loads have invalidated what they had read: their hash, and the count in its two
     /// lowest bits.
     self_invalidated: [AtomicU64; 32],
-    is_closed: AtomicBool,
+    /// Shared, so that a report can watch it without keeping the table alive.
+    is_closed: Arc<AtomicBool>,
     /// The cache has a second tier, see `replaced.rs`.
     keeps_exact_names: AtomicBool,
     /// Created by the first load with a `lag`.
@@ -56,6 +60,7 @@ impl KeyVersionTable {
     ) -> Self {
         let key_prefixes = TagTable::new();
         Self {
+            id: next_id(),
             clock,
             lease: lease.map(Arc::downgrade),
             reader_leases,
@@ -67,10 +72,14 @@ impl KeyVersionTable {
             dependents: PlainMutex::default(),
             last_dependent: AtomicU64::new(u64::MAX),
             self_invalidated: Default::default(),
-            is_closed: AtomicBool::new(false),
+            is_closed: Arc::default(),
             keeps_exact_names: AtomicBool::new(false),
             recent_changes: OnceLock::new(),
         }
+    }
+
+    pub(crate) fn id(&self) -> u64 {
+        self.id
     }
 
     pub(crate) fn keep_exact_names(&self) {
@@ -194,14 +203,16 @@ impl KeyVersionTable {
         count == SELF_INVALIDATIONS
     }
 
-    /// Releases the key versions, because the cache is gone.
-    pub(crate) fn close(&self) {
-        self.is_closed.store(true, Ordering::Release);
+    /// Breaks all dependencies on the cache and releases the key versions, because the cache is gone.
+    pub(crate) fn close(&self, number: impl Fn() -> u64 + Copy) {
+        self.record(Written::Flush, number);
+        self.tell_dependents();
+        self.is_closed.store(true, Ordering::Relaxed);
         self.keys.clear();
     }
 
-    pub(super) fn is_closed(&self) -> bool {
-        self.is_closed.load(Ordering::Acquire)
+    pub(crate) fn is_closed(&self) -> &Arc<AtomicBool> {
+        &self.is_closed
     }
 
     /// Removes the versions on which nothing depends.

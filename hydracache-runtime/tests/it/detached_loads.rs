@@ -27,7 +27,7 @@ over_all_stores! {
 async fn dropped_calls_leave_a_limited_number_of_loads(eviction: Eviction) {
     let ((cache, _clock), source) = (timed(eviction), ManualSource::default());
     for n in 0..2_000 {
-        let call = cache.get_or_load(format!("k{n}"), plain(), || source.load());
+        let call = cache.get_or_load(format!("k{n}"), plain().adopt(), || source.load());
         assert!(call.now_or_never().is_none());
     }
     assert_eq!(source.runs() - source.dropped(), 256);
@@ -35,7 +35,7 @@ async fn dropped_calls_leave_a_limited_number_of_loads(eviction: Eviction) {
 
 async fn a_load_without_a_caller_ends_after_a_minute(eviction: Eviction) {
     let scene = Scene::empty(eviction);
-    assert!(scene.load().now_or_never().is_none());
+    assert!(scene.ask_adopting(RefreshOptions::new()).now_or_never().is_none());
     settle().await;
     scene.clock.advance(seconds(59));
     settle().await;
@@ -47,7 +47,7 @@ async fn a_load_without_a_caller_ends_after_a_minute(eviction: Eviction) {
 
 async fn a_load_whose_caller_waits_has_no_time_limit(eviction: Eviction) {
     let scene = Scene::empty(eviction);
-    let mut call = pin!(scene.load());
+    let mut call = pin!(scene.ask_adopting(RefreshOptions::new()));
     assert!(poll!(call.as_mut()).is_pending());
     scene.clock.advance(seconds(1_000_000));
     assert!(poll!(call.as_mut()).is_pending());
@@ -65,7 +65,9 @@ async fn the_limits_are_settings_of_the_cache(eviction: Eviction) {
         .build();
     let source = ManualSource::default();
     for n in 0..3 {
-        assert!(cache.get_or_load(format!("k{n}"), plain(), || source.load()).now_or_never().is_none());
+        assert!(
+            cache.get_or_load(format!("k{n}"), plain().adopt(), || source.load()).now_or_never().is_none()
+        );
     }
     let stats = cache.stats();
     assert_eq!((stats.adopted, stats.adopted_ended, stats.cancelled), (2, 1, 1));
@@ -77,7 +79,7 @@ async fn the_limits_are_settings_of_the_cache(eviction: Eviction) {
     assert_eq!((source.dropped(), stats.adopted_ended, stats.cancelled), (3, 3, 3));
     assert_eq!(cache.diagnostics().await.detached_loads, 0, "their places are free again");
     let never = HydraCache::local().max_detached_loads(0).build();
-    assert!(never.get_or_load("k", plain(), || source.load()).now_or_never().is_none());
+    assert!(never.get_or_load("k", plain().adopt(), || source.load()).now_or_never().is_none());
     assert_eq!(source.dropped(), 4);
     let zero = HydraCache::local().detached_load_timeout(seconds(0)).try_build();
     assert_says(zero, ErrorKind::Configuration, &["detached_load_timeout", "max_detached_loads"]);
@@ -86,13 +88,13 @@ async fn the_limits_are_settings_of_the_cache(eviction: Eviction) {
 /// Loads usually take 40 seconds here, so a caller waits for another's load until the cache cancels it.
 async fn a_waiter_loads_when_a_load_without_a_caller_ends(eviction: Eviction) {
     let scene = Scene::empty(eviction);
-    let mut usual = pin!(scene.view.get_or_load("other", plain(), || scene.source.load()));
+    let mut usual = pin!(scene.view.get_or_load("other", plain().adopt(), || scene.source.load()));
     assert!(poll!(usual.as_mut()).is_pending());
     scene.clock.advance(seconds(40));
     scene.source.answer(0);
     usual.await.unwrap();
-    assert!(scene.load().now_or_never().is_none());
-    let mut waiter = pin!(scene.ask(RefreshOptions::new().wait_timeout(seconds(1_000))));
+    assert!(scene.ask_adopting(RefreshOptions::new()).now_or_never().is_none());
+    let mut waiter = pin!(scene.ask_adopting(RefreshOptions::new().wait_timeout(seconds(1_000))));
     assert!(poll!(waiter.as_mut()).is_pending());
     settle().await;
     scene.clock.advance(seconds(59));
@@ -121,7 +123,7 @@ async fn a_bulk_load_without_a_caller_ends_too(eviction: Eviction) {
 async fn a_background_refresh_that_hangs_ends_too(eviction: Eviction) {
     let scene = Scene::new(eviction).await;
     scene.clock.advance(seconds(11));
-    assert_eq!(scene.ask(revalidating()).await.unwrap(), 1);
+    assert_eq!(scene.ask_adopting(revalidating()).await.unwrap(), 1);
     settle().await;
     scene.clock.advance(seconds(60));
     settle().await;
@@ -130,7 +132,7 @@ async fn a_background_refresh_that_hangs_ends_too(eviction: Eviction) {
 
 async fn a_load_that_still_queues_ends_with_its_last_caller(eviction: Eviction) {
     let ((cache, _clock), source) = (timed(eviction), ManualSource::default());
-    let call = || cache.get_or_load("k", plain(), || queue(source.load(), || true));
+    let call = || cache.get_or_load("k", plain().adopt(), || queue(source.load(), || true));
     assert!(call().now_or_never().is_none());
     assert_eq!((source.runs(), source.dropped()), (1, 1), "nobody waited for it");
     let (mut leader, mut waiter) = (Box::pin(call()), Box::pin(call()));
@@ -150,9 +152,9 @@ async fn a_bulk_load_that_still_queues_ends_with_its_last_caller(eviction: Evict
         let loading = queue(source.load(), || true);
         async move { loading.await.map(|value| keys.into_iter().map(move |key| (key, value)).collect::<Vec<_>>()) }
     };
-    let mut bulk = Box::pin(cache.get_many_or_load(["a", "b"], plain(), load));
+    let mut bulk = Box::pin(cache.get_many_or_load(["a", "b"], plain().adopt(), load));
     assert!(poll!(bulk.as_mut()).is_pending());
-    let mut waiter = Box::pin(cache.get_or_load("b", plain(), || source.load()));
+    let mut waiter = Box::pin(cache.get_or_load("b", plain().adopt(), || source.load()));
     assert!(poll!(waiter.as_mut()).is_pending());
     drop(bulk);
     settle().await;
@@ -167,11 +169,7 @@ async fn impatient_callers_do_not_multiply_the_loads_of_a_cold_start() {
     let (cache, clock) = crate::support::timed(Eviction::Clock);
     for (pause, loads) in [(0, 1), (100, 1), (800, 1), (100, 2)] {
         clock.advance(std::time::Duration::from_millis(pause));
-        let call = cache.get_or_insert_with(
-            "slow",
-            hydracache_runtime::CacheOptions::new(),
-            std::future::pending::<u8>,
-        );
+        let call = cache.get_or_insert_with("slow", plain().adopt(), std::future::pending::<u8>);
         assert!(futures_util::FutureExt::now_or_never(call).is_none());
         assert_eq!(cache.stats().loads, loads);
     }

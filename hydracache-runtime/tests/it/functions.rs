@@ -67,6 +67,8 @@ pub(crate) async fn call<E: 'static>(
     ));
     match entries.look(write_key, (site, id)) {
         Lookup::Hit(result) => result,
-        Lookup::Miss(miss) => codegen::Outlives.run(miss, CacheOptions::new().tag("users"), || load).await,
+        Lookup::Miss(miss) => {
+            codegen::Outlives.run(miss, CacheOptions::new().tag("users").adopt(), || load).await
+        }
     }
 }

@@ -133,7 +133,7 @@ async fn the_load_timeout_starts_with_the_load_and_not_with_the_wait(eviction: E
 
 async fn a_detached_load_keeps_its_timeout(eviction: Eviction) {
     let scene = Scene::empty(eviction);
-    let mut leader = Box::pin(scene.ask(limited()));
+    let mut leader = Box::pin(scene.ask_adopting(limited()));
     assert!(poll!(leader.as_mut()).is_pending());
     let mut waiter = pin!(scene.load());
     assert!(poll!(waiter.as_mut()).is_pending());
@@ -187,7 +187,7 @@ async fn load_timeouts_work_the_same_in_a_typed_cache(eviction: Eviction) {
 /// A load that never completes, with a timeout in real time.
 async fn endless(cache: HydraCache, timeout: Duration) -> CacheResult<u32> {
     let refresh = RefreshOptions::new().load_timeout(timeout);
-    cache.get_or_load_with_refresh("k", plain(), refresh, pending::<io::Result<u32>>).await
+    cache.get_or_load_with_refresh("k", plain().adopt(), refresh, pending::<io::Result<u32>>).await
 }
 
 #[test]

@@ -52,7 +52,7 @@ impl ManualBulkSource {
 
     /// A bulk call that loads from this source, with the tag `t`.
     pub(crate) async fn call(&self, cache: &HydraCache, keys: &[Key]) -> CacheResult<HashMap<Key, u32>> {
-        cache.get_many_or_load(keys.iter().copied(), tagged("t"), |missing| self.load(missing)).await
+        cache.get_many_or_load(keys.iter().copied(), tagged("t").adopt(), |missing| self.load(missing)).await
     }
 
     /// The requested keys of each load.

@@ -171,6 +171,11 @@ impl Scene {
         self.view.get_or_load_with_refresh("k", with_ttl(), refresh, || self.source.load()).await
     }
 
+    /// As [`ask`](Self::ask), with a load that outlives its caller.
+    pub(crate) async fn ask_adopting(&self, refresh: RefreshOptions) -> CacheResult<u32> {
+        self.view.get_or_load_with_refresh("k", with_ttl().adopt(), refresh, || self.source.load()).await
+    }
+
     /// A call with default options that loads from the manual source.
     pub(crate) async fn load(&self) -> CacheResult<u32> {
         self.view.get_or_load("k", with_ttl(), || self.source.load()).await

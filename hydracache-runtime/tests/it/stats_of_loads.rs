@@ -137,7 +137,7 @@ fn a_load_cancelled_outside_a_runtime_is_counted_as_cancelled() {
 async fn a_load_that_continues_after_its_caller_was_cancelled_is_counted_as_adopted(eviction: Eviction) {
     let cache = cache(eviction);
     let (sender, receiver) = oneshot::channel::<u8>();
-    assert!(cache.get_or_load("k", plain(), || receiver).now_or_never().is_none());
+    assert!(cache.get_or_load("k", plain().adopt(), || receiver).now_or_never().is_none());
     let waiter = cache.get_or_load("k", plain(), || async { Ok::<_, io::Error>(9_u8) });
     let (waited, ()) = join(waiter, async { sender.send(1).unwrap() }).await;
     assert_eq!(waited.unwrap(), 1, "the result of the first load must be used");

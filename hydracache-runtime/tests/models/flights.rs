@@ -59,7 +59,7 @@ impl Bench {
             drop(running);
             Ok::<_, Infallible>(7)
         };
-        self.cache.get_or_load("k", CacheOptions::new(), || load).await.unwrap()
+        self.cache.get_or_load("k", CacheOptions::new().adopt(), || load).await.unwrap()
     }
 
     fn begun(&self) -> u64 {

@@ -135,7 +135,7 @@ impl World {
     {
         match &self.door {
             Door::Typed(rows) => {
-                let options = CacheOptions::new().tag(declared_tag(KEY));
+                let options = CacheOptions::new().tag(declared_tag(KEY)).adopt();
                 rows.get_or_insert_with(KEY.to_string(), options, || load).await.unwrap()
             }
             Door::Function(function) => function.call(KEY, || load).await,

@@ -3,24 +3,24 @@
 use std::rc::Rc;
 use std::sync::Arc;
 
-use futures_util::poll;
-use hydracache::{Runtime, cached};
+use futures_util::{TryFutureExt as _, poll};
+use hydracache::{CacheOptions, HydraCache, Runtime, cached};
 
 use crate::support::{Desk, isolated, settle};
 
-#[cached(name = "adoption.owns", key = "{id}", skip(desk))]
+#[cached(name = "adoption.owns", key = "{id}", skip(desk), adopt = true)]
 async fn owns(desk: Arc<Desk>, id: u64) -> Result<u64, String> {
     desk.load(&[id]).await.map_err(|_| "down".to_owned())?;
     Ok(id)
 }
 
-#[cached(name = "adoption.plain", key = "{id}", skip(desk))]
+#[cached(name = "adoption.plain", key = "{id}", skip(desk), adopt = true)]
 async fn plain(desk: Desk, id: u64) -> Option<String> {
     desk.load(&[id]).await.ok()?;
     Some(Runtime::current().default_cache().name().to_owned())
 }
 
-#[cached(name = "adoption.borrows", key = "{id}", skip(desk))]
+#[cached(name = "adoption.borrows", key = "{id}", skip(desk), adopt = true)]
 async fn borrows(desk: &Desk, id: u64) -> u64 {
     desk.load(&[id]).await.unwrap();
     id
@@ -32,7 +32,7 @@ async fn declines(desk: Desk, id: u64) -> u64 {
     id
 }
 
-#[cached(name = "adoption.stays", key = "{id}", skip(desk))]
+#[cached(name = "adoption.stays", key = "{id}", skip(desk), adopt = true)]
 async fn stays(desk: Desk, id: u64) -> u64 {
     let kept = Rc::new(id);
     desk.load(&[id]).await.unwrap();
@@ -110,4 +110,54 @@ async fn a_recursive_function_ends_with_its_caller() {
         assert_eq!((recursive::peek(7), recursive::stats().adopted), (None, 0));
     })
     .await;
+}
+
+#[tokio::test]
+async fn by_default_a_load_ends_with_its_caller_and_a_waiter_loads_instead() {
+    #[cached(skip(desk))]
+    async fn usual(desk: Desk, id: u64) -> u64 {
+        desk.load(&[id]).await.unwrap();
+        id
+    }
+    isolated(async {
+        let desk = Desk::closed();
+        leave(usual(desk.clone(), 7), &desk).await;
+        assert_eq!((usual::peek(7), usual::stats().adopted), (None, 0));
+
+        let desk = Desk::closed();
+        let [mut first, mut second] = [(); 2].map(|()| Box::pin(usual(desk.clone(), 7)));
+        assert!(poll!(first.as_mut()).is_pending() && poll!(second.as_mut()).is_pending());
+        drop(first);
+        desk.open(1);
+        assert_eq!((second.await, desk.loads()), (7, 2));
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn the_manual_api_needs_the_option_too() {
+    for (options, continues) in [(CacheOptions::new(), false), (CacheOptions::new().adopt(), true)] {
+        let cache = HydraCache::local().build();
+        let [one, many] = [Desk::closed(), Desk::closed()];
+        let load = |desk: Desk| async move { desk.load(&[7]).await.map_err(|_| "down") };
+        leave(cache.get_or_load("one", options.clone(), || load(one.clone())), &one).await;
+        let load_many = |_| load(many.clone()).map_ok(|()| [("many", ())]);
+        leave(cache.get_many_or_load(["many"], options, load_many), &many).await;
+        assert_eq!([cache.contains_key("one").await, cache.contains_key("many").await], [continues; 2]);
+    }
+}
+
+#[cached]
+async fn is_even(n: u64) -> bool {
+    n == 0 || Box::pin(is_odd(n - 1)).await
+}
+
+#[cached]
+async fn is_odd(n: u64) -> bool {
+    n != 0 && Box::pin(is_even(n - 1)).await
+}
+
+#[tokio::test]
+async fn a_mutual_recursion_needs_no_option() {
+    assert!(isolated(is_even(6)).await);
 }

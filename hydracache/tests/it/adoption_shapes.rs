@@ -1,4 +1,4 @@
-//! After a call is cancelled, its load continues if it owns its data. Otherwise a waiter leads a new load.
+//! After a call is cancelled, a load with `adopt` continues if it owns its data. Otherwise a waiter leads a new load.
 
 use std::cell::Cell;
 use std::future::Future;
@@ -18,19 +18,19 @@ async fn pass(gate: &Semaphore) {
     gate.acquire().await.unwrap().forget();
 }
 
-#[cached(name = "adopting.owned", key = "{id}", skip(gate))]
+#[cached(name = "adopting.owned", key = "{id}", skip(gate), adopt = true)]
 async fn owned(gate: Gate, id: u64) -> Result<u64, String> {
     pass(&gate).await;
     Ok(id)
 }
 
-#[cached(name = "adopting.plain", key = "{id}", skip(gate))]
+#[cached(name = "adopting.plain", key = "{id}", skip(gate), adopt = true)]
 async fn plain(gate: Gate, id: u64) -> u64 {
     pass(&gate).await;
     id
 }
 
-#[cached(name = "adopting.borrowed", key = "{id}", skip(gate))]
+#[cached(name = "adopting.borrowed", key = "{id}", skip(gate), adopt = true)]
 async fn borrowed(gate: &Semaphore, id: u64) -> u64 {
     pass(gate).await;
     id
@@ -42,25 +42,17 @@ async fn refused(gate: Gate, id: u64) -> u64 {
     id
 }
 
-#[cached(name = "adopting.of_one_thread", key = "{id}", skip(gate))]
+#[cached(name = "adopting.of_one_thread", key = "{id}", skip(gate), adopt = true)]
 async fn of_one_thread(gate: Gate, id: u64) -> u64 {
     let local = Rc::new(Cell::new(id));
     pass(&gate).await;
     local.get()
 }
 
-#[cached(name = "adopting.shown", key = "{id}", skip(gate))]
+#[cached(name = "adopting.shown", key = "{id}", skip(gate), adopt = true)]
 async fn shown(gate: Gate, id: u64) -> hydracache::Cached<u64> {
     pass(&gate).await;
     id.into()
-}
-
-#[cached(name = "adopting.rates", key = "{id}", skip(gate))]
-async fn rates(gate: Gate, id: u64) -> u64 {
-    pass(&gate).await;
-    let rates = [id];
-    tracing::debug!("the first rate is {}", rates[0]);
-    id
 }
 
 /// Only the last level waits.
@@ -77,19 +69,19 @@ struct Orders(Gate);
 
 #[cached_impl(name = "adopting.orders")]
 impl Orders {
-    #[cached(receiver = skip)]
+    #[cached(receiver = skip, adopt = true)]
     async fn shared(self: Arc<Self>, id: u64) -> u64 {
         pass(&self.0).await;
         id
     }
 
-    #[cached(receiver = skip)]
+    #[cached(receiver = skip, adopt = true)]
     async fn lent(&self, id: u64) -> u64 {
         pass(&self.0).await;
         id
     }
 
-    #[cached(skip(gate))]
+    #[cached(skip(gate), adopt = true)]
     async fn associated(gate: Gate, id: u64) -> u64 {
         pass(&gate).await;
         id
@@ -163,14 +155,6 @@ async fn a_load_that_depends_on_its_caller_ends_with_it() {
         assert_eq!(abandoned(orders.lent(1), &g, there, || lent.stats()).await, (0, false));
     };
     runtime.scope(work).await;
-}
-
-#[tokio::test]
-async fn a_variable_in_a_macro_is_not_a_recursion() {
-    let _scope = runtime_over(HydraCache::local().build()).enter();
-    let gate = Arc::new(Semaphore::new(0));
-    let there = || rates::peek(1).is_some();
-    assert_eq!(abandoned(rates(gate.clone(), 1), &gate, there, rates::stats).await, (1, true));
 }
 
 #[tokio::test]

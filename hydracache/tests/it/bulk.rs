@@ -187,15 +187,16 @@ async fn a_waiter_loads_a_key_for_which_the_other_call_found_no_row() {
 }
 
 #[tokio::test]
-async fn rows_of_other_keys_are_stored_but_not_returned() {
+async fn rows_of_other_keys_are_stored_but_returned_only_if_a_key_is_missing() {
     isolated(async {
         let desk = Desk::default();
         assert_eq!(generous(&desk, &[1, 2]).await, BTreeMap::from([(1, 10), (2, 20)]));
         assert_eq!([&1001, &1002].map(generous::peek), [Some(10_010), Some(10_020)]);
         assert_eq!(generous(&desk, &[1001]).await, BTreeMap::from([(1001, 10_010)]));
-        assert_eq!(generous(&desk, &[50]).await, BTreeMap::new(), "the requested key has no row");
+        // The requested key has no row, so the other one may be its answer.
+        assert_eq!(generous(&desk, &[50]).await, BTreeMap::from([(1050, 10_500)]));
         assert_eq!(generous::peek(&1050), Some(10_500));
-        assert_eq!(desk.asked(), [vec![1, 2], vec![50]]);
+        assert_eq!(desk.asked(), [vec![1, 2], vec![50], vec![50]]);
         Runtime::current().default_cache().invalidate_tag("generous:1001").await.unwrap();
         assert_eq!(
             [&1001, &1002].map(generous::peek),

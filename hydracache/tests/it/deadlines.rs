@@ -36,13 +36,8 @@ impl Token {
     }
 }
 
-/// The timestamp of another crate, such as jiff.
-struct Timestamp(SystemTime);
-
-impl From<Timestamp> for SystemTime {
-    fn from(timestamp: Timestamp) -> Self {
-        timestamp.0
-    }
+fn of_jiff(token: &Token) -> jiff::Timestamp {
+    SystemTime::from(token.expires_at).try_into().unwrap()
 }
 
 fn with_clock(test: impl FnOnce(&ManualClock)) {
@@ -89,7 +84,9 @@ deadlines! {
     a_system_time: |token| SystemTime::from(token.expires_at),
     an_instant: |token| token.instant(),
     an_instant_of_tokio: |token| tokio::time::Instant::from_std(token.instant()),
-    an_optional_timestamp: |token| Some(Timestamp(token.expires_at.into())),
+    a_timestamp_of_jiff: |token| of_jiff(token) - Duration::from_secs(30),
+    a_zoned_time_of_jiff: |token| jiff::ZonedDateTime::new(of_jiff(token), jiff::tz::TimeZone::UTC),
+    an_optional_timestamp: |token| Some(of_jiff(token)),
     #[cfg(feature = "chrono")]
     a_signed_duration: |token| token.expires_at - now(),
 }
@@ -180,6 +177,22 @@ fn a_missing_or_very_distant_deadline_keeps_the_value() {
         lasting::put(true, first[1]).local().unwrap();
         assert_eq!(lasting::peek(true), Some(first[1]));
     });
+}
+
+#[test]
+fn a_deadline_that_does_not_convert_stores_nothing() {
+    struct OutOfRange;
+    impl TryFrom<OutOfRange> for SystemTime {
+        type Error = ();
+        fn try_from(_: OutOfRange) -> Result<Self, ()> {
+            Err(())
+        }
+    }
+    #[cached(ttl = |_| OutOfRange)]
+    fn token() -> Token {
+        login(HOUR)
+    }
+    with_clock(|_| assert_ne!(token(), token()));
 }
 
 #[test]

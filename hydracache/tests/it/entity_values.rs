@@ -242,6 +242,7 @@ fn a_row_ends_each_list_that_states_no_narrower_tag() {
 fn an_absence_can_be_put() {
     isolated_sync(|| {
         one::put(7, None).fire();
+        list(1);
         save(0);
         invalidate("cart:1");
         assert!(one::peek(7).is_some() && list::peek(0).is_some());
@@ -267,6 +268,7 @@ fn a_write_reads_back_the_lists_that_its_row_could_enter() {
 #[test]
 fn a_value_that_a_write_stores_has_the_tags() {
     isolated_sync(|| {
+        list(2);
         save(5_000);
         list::put(1, rows(5_000).into()).fire();
         assert!(list::peek(5_000).is_some() && list::peek(1).is_some());

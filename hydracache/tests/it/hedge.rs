@@ -11,7 +11,7 @@ use hydracache::{HydraCache, cached};
 use crate::support::{Desk, poll_once, runtime_over, settle};
 
 /// Its error cannot be shared, so each waiter must load after a failure.
-#[cached(skip(desk), hedge = false, tags = ["tickets"])]
+#[cached(skip(desk), hedge = false, tags = ["tickets"], adopt = true)]
 async fn ticket(desk: Desk, id: u64) -> std::io::Result<usize> {
     let number = desk.loads();
     desk.load(&[id]).await.map_err(|_| std::io::Error::other("down"))?;

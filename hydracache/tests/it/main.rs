@@ -37,6 +37,7 @@ mod extra_loads;
 mod front_page;
 mod hedge;
 mod hidden_outages;
+mod inner_errors;
 mod isolated;
 mod key_separators;
 mod key_types;

@@ -34,7 +34,7 @@ impl Shop {
         Ok(self.tenant * 100 + item)
     }
 
-    #[cached(receiver = skip)]
+    #[cached(receiver = skip, adopt = true)]
     async fn shared(self: Arc<Self>, item: u64) -> Result<u64, Down> {
         self.desk.load(&[item]).await?;
         Ok(item)

@@ -354,6 +354,7 @@ fn an_explicit_time_and_an_ordinary_value_are_not_reported() {
     }
 
     isolated_sync(|| {
+        heat(1);
         drop((has_written(), listed(&CommitList::new()), duration(), text()));
         assert!(!is_reported());
         assert_eq!(heat::peek(1), Some(9));

@@ -272,6 +272,7 @@ fn save(slug: &str, saved: Option<Post>) -> Option<Post> {
 
 #[hydracache::test]
 async fn a_value_that_is_put_has_the_same_tags() {
+    by_slug("1").unwrap();
     let is_cached = || by_slug::peek("a").is_some();
     assert_tags(async || save("a", Some(post(7))), is_cached, &["posts.id:7", "posts.slug:a"], &[]).await;
     assert_tags(async || save("a", None), is_cached, &["posts.slug:a"], &["posts.id:7"]).await;

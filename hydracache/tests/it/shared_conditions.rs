@@ -50,6 +50,7 @@ async fn reprice(id: u64) -> u64 {
 
 #[hydracache::test]
 async fn a_write_stores_no_excluded_value() {
+    price(9).await;
     for id in [1, 1001] {
         reprice(id).await;
         price::put(id + 1, id + 1).await.unwrap();
@@ -170,7 +171,7 @@ fn ages(names: &[String]) -> HashMap<String, u64> {
 
 #[hydracache::test]
 async fn a_load_that_returns_another_key_stores_no_absence() {
-    for (name, queries) in [("ada", 1), ("ada", 2), ("nobody", 3), ("nobody", 3)] {
+    for (name, queries) in [("ada", 2), ("ada", 4), ("nobody", 5), ("nobody", 5)] {
         ages(&[name.to_owned()]);
         assert_eq!(ages::stats().bulk_queries, queries, "{name}");
     }

@@ -144,7 +144,7 @@ fn a_key_that_cannot_be_checked_is_not_refreshed() {
     });
 }
 
-#[cached(key = (tenant(), id), skip(desk))]
+#[cached(key = (tenant(), id), skip(desk), adopt = true)]
 async fn owns(desk: Desk, id: u64) -> String {
     desk.load(&[id]).await.unwrap();
     tenant().to_owned()
@@ -221,7 +221,7 @@ fn the_hook_carries_the_context_into_loads_of_the_manual_api() {
                 desk.load(&[]).await.unwrap();
                 tenant().to_owned()
             };
-            cache.get_or_insert_with("acme:2", options(), load).await.unwrap()
+            cache.get_or_insert_with("acme:2", options().adopt(), load).await.unwrap()
         })
         .await;
         assert_eq!(cache.get::<String>("acme:2").await.unwrap().as_deref(), Some("acme"));
@@ -240,7 +240,7 @@ async fn inner_rows(gate: &tokio::sync::Semaphore, ids: &[u64]) -> std::collecti
     ids.iter().map(|&id| (id, tenant().to_owned())).collect()
 }
 
-#[cached(skip(gate))]
+#[cached(skip(gate), adopt = true)]
 async fn outer_page(gate: Arc<tokio::sync::Semaphore>) -> usize {
     let (row, rows) = futures_util::join!(inner_row(Arc::clone(&gate)), inner_rows(&gate, &[1]));
     row.len() + rows.len()

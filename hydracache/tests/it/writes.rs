@@ -259,6 +259,12 @@ async fn row(table: &Table, id: u64) -> User {
     table.rows.lock().unwrap()[&id].clone()
 }
 
+/// Shows that `row` calls no cached function, so that writes may store its values.
+async fn load_once(table: &Table) {
+    table.write(&user(9, "Grace")).unwrap();
+    row(table, 9).await;
+}
+
 #[cache_put(row(user.id) = user)]
 async fn put(table: &Table, user: &User) -> Result<(), Refused> {
     table.write(user)
@@ -279,6 +285,7 @@ async fn rename(table: Arc<Table>, id: u64, name: String) -> Result<User, Refuse
 async fn cache_put_stores_the_written_value_with_the_tags_of_the_read() {
     isolated(async {
         let table = Table::default();
+        load_once(&table).await;
         put(&table, &user(1, "Ada")).await.unwrap();
         assert_eq!(row::peek(1), Some(user(1, "Ada")));
         assert_eq!(put(&table, &user(1, "")).await, Err(Refused));
@@ -297,6 +304,7 @@ async fn cache_put_stores_the_written_value_with_the_tags_of_the_read() {
 async fn concurrent_writes_of_one_key_store_nothing() {
     isolated(async {
         let table = Arc::new(Table::default());
+        load_once(&table).await;
         let first = rename(Arc::clone(&table), 1, "Ada".to_owned()).await.unwrap();
         assert_eq!(row::peek(1), Some(first));
         let mut slow = pin!(rename(Arc::clone(&table), 1, "slow".to_owned()));
@@ -392,6 +400,7 @@ fn the_future_of_a_write_is_sync() {
     }
 
     crate::support::isolated_sync(|| {
+        shelf(1);
         run_shared(fill(1));
         assert_eq!(shelf::peek(1), Some(2));
         run_shared(empty(1));

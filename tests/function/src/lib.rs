@@ -87,7 +87,7 @@ impl Function {
     {
         match self.lookup::<Plain<Row>>(key, never_fails()) {
             Lookup::Hit(row) => row,
-            Lookup::Miss(miss) => self.runtime.scope(Outlives.run(miss, options(key), loader)).await,
+            Lookup::Miss(miss) => self.runtime.scope(Outlives.run(miss, options(key).adopt(), loader)).await,
         }
     }
 

@@ -43,8 +43,8 @@ pub async fn each_store_loads_and_invalidates() {
 #[wasm_bindgen]
 pub async fn manual_loads_outlive_their_callers() {
     let cache = HydraCache::local().build().typed::<u32>("numbers");
-    let one = cache.get_or_load("a", CacheOptions::new(), || async { Ok::<_, LoadError>(request().await) });
-    let many = cache.get_many_or_load(["b".to_owned()], CacheOptions::new(), |_| async {
+    let one = cache.get_or_load("a", CacheOptions::new().adopt(), || async { Ok::<_, LoadError>(request().await) });
+    let many = cache.get_many_or_load(["b".to_owned()], CacheOptions::new().adopt(), |_| async {
         Ok::<_, LoadError>([("b".to_owned(), request().await)])
     });
     assert!(one.now_or_never().is_none() && many.now_or_never().is_none());

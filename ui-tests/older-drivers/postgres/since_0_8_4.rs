@@ -48,7 +48,9 @@ async fn a_write_on_the_connection_of_a_transaction_fails_its_test() {
 async fn outside_a_transaction_a_put_stores_and_nothing_is_invalidated_later() {
     let (runtime, clock) = stopped_runtime();
     let _cache = runtime.enter();
-    let mut conn = pool().await.acquire().await.unwrap();
+    let pool = pool().await;
+    stock(&pool).await;
+    let mut conn = pool.acquire().await.unwrap();
     increment(&mut conn).await;
     set(&mut conn, 7).await;
     pass_timeout(&clock);

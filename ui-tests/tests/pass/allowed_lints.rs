@@ -51,6 +51,7 @@ impl Shop {
 #[test]
 fn runs() {
     crate::isolated(|| {
+        level(1);
         set_level(1, 2);
         assert_eq!((level(1), previous(1), Shop(1).stock(2)), (2, Ok(0), 3));
         assert!(Shop(1).is_open(0) && !search(None, 0, 0, 0, 0, 0, 0));

@@ -31,8 +31,8 @@ async fn by_handle(n: u64) -> u64 {
     if n == 0 { 0 } else { Box::pin(by_handle::refresh(n - 1)).await + 1 }
 }
 
-/// The variable hides the function, so the call needs a path, which the attribute cannot resolve.
-#[cached(adopt = false)]
+/// The variable hides the function, so the call needs a path.
+#[cached]
 async fn category(id: u64) -> u64 {
     let category: Option<u64> = id.checked_sub(1);
     match category {
@@ -45,7 +45,7 @@ async fn earlier_posts(id: u64) -> Vec<u64> {
     if id == 0 { Vec::new() } else { Box::pin(thread(id - 1)).await }
 }
 
-#[cached(adopt = false)]
+#[cached]
 async fn thread(id: u64) -> Vec<u64> {
     [earlier_posts(id).await, vec![id]].concat()
 }

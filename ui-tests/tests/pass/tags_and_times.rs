@@ -22,9 +22,9 @@ async fn arguments(id: u64, region: &str) -> Result<String, String> {
 
 #[cached(tags = |words| words.iter().map(|word| format!("word:{word}")), ttl = |words| {
     if words.is_empty() {
-        return None;
+        return Duration::MAX;
     }
-    Some(MINUTE)
+    MINUTE
 }, weight = |words: &Vec<String>| u32::try_from(words.len()).unwrap_or(u32::MAX))]
 fn value(text: &str) -> Vec<String> {
     text.split(' ').map(str::to_owned).collect()

@@ -12,6 +12,7 @@ use hydracache::cached;
     stale_on_error = "1h",
     retry_after = "1m",
     errors = "1s",
+    soft_timeout = "1s",
     adopt = "clone"
 )]
 pub async fn page(http: &reqwest::Client, url: &str) -> Result<String, Arc<reqwest::Error>> {

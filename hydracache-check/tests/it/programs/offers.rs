@@ -9,7 +9,7 @@ const SCHEMA: &str = "
     create table clicks (offer_id integer references offers, count integer);
     create table old_offers (id integer primary key, title text);";
 
-#[cached(ttl = "5m")]
+#[cached(ttl = "5m", inherit_ttl = false)]
 fn offer(id: i64) -> Result<i64, ()> {
     #[cfg(not(test))]
     return store::load();

@@ -10,9 +10,9 @@ use crate::harness::user::{User, by_id};
 use crate::harness::{Adapter, Suite, until, within};
 
 impl<A: Adapter> Suite<A> {
-    /// Starts a task that reads the first user.
+    /// Starts a task that reads the first user, with a load that outlives it.
     fn reader(&self, adapter: &A) -> JoinHandle<Result<User>> {
-        let (adapter, read) = (adapter.clone(), self.query(1));
+        let (adapter, read) = (adapter.clone(), self.query(1).adopt());
         tokio::spawn(async move { adapter.one(read, &by_id(1)).await })
     }
 

@@ -90,7 +90,7 @@ pub(crate) async fn concurrent_callers_share_a_load_that_outlives_them(place: Pl
     let loads = Arc::new(AtomicU32::new(0));
     let (begun, gate) = (Arc::new(Notify::new()), Arc::new(Notify::new()));
     let read = || {
-        let (read, db) = (place.cache.entity::<String>("user", 42), place.db.clone());
+        let (read, db) = (place.cache.entity::<String>("user", 42).adopt(), place.db.clone());
         let (loads, begun, gate) = (Arc::clone(&loads), Arc::clone(&begun), Arc::clone(&gate));
         read.sea_one(move || async move {
             loads.fetch_add(1, Ordering::SeqCst);

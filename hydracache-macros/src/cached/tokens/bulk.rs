@@ -127,11 +127,12 @@ impl Expansion<'_> {
         let signature =
             self.as_handle_function(signature, &quote_spanned!(span=> #runtime::OneOf<#returned>));
         let (and, call) = (bulk.borrowed.then(|| quote!(&)), self.plain_call());
+        let site = self.site();
         let keys = quote_spanned!(span=> let #name = #and #runtime::Vec::from([#name]););
         let body = self.outside(if self.signature.is_async() {
-            quote_spanned!(span=> async move { #keys let __all = #call.await; #runtime::one::<#returned>(__all) })
+            quote_spanned!(span=> async move { #keys let __all = #runtime::for_one_key(#site, #call).await; #runtime::one::<#returned>(__all) })
         } else {
-            quote_spanned!(span=> #keys #runtime::one::<#returned>(#call))
+            quote_spanned!(span=> #keys #runtime::one::<#returned>(#runtime::for_one_key_blocking(#site, move || #call)))
         });
         let allowed = self.allows_deprecated();
         quote_spanned! {span=>

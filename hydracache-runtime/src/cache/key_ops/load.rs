@@ -77,6 +77,7 @@ pub struct ReadThrough<T> {
 pub(crate) struct Started {
     pub(crate) found: HitOrCall,
     pub(crate) errors: ErrorCloner<Error>,
+    adopts: bool,
 }
 
 pub(crate) enum HitOrCall {
@@ -131,7 +132,8 @@ impl KeyOps<'_> {
             ReadAction::Check(entry) => HitOrCall::Miss(call(miss().checking(entry))?),
             ReadAction::Load => HitOrCall::Miss(call(miss())?),
         };
-        Ok(Started { found, errors: request.errors() })
+        let adopts = request.options.adopts || policy.soft_timeout != 0;
+        Ok(Started { found, errors: request.errors(), adopts })
     }
 
     /// The call that loads a key which has missed. Fails if its options are invalid.
@@ -146,7 +148,7 @@ impl KeyOps<'_> {
             function: None,
             version: self.version,
             format,
-            value_hook: given.value_hook.cloned(),
+            value_hook: ValueHook::of_manual_load(given.value_hook, given.options, format),
             mode: if given.in_place { LoadMode::WithoutWaiting } else { LoadMode::Shared },
         };
         let tags = given.tags.map(|tags| tags()).unwrap_or_default();
@@ -166,7 +168,7 @@ impl HitOrCall {
 }
 
 impl<T: MemoryValue> ReadThrough<T> {
-    /// Returns the cached value, or loads it. If the caller is dropped, the load continues in the background.
+    /// Returns the cached value, or loads it. With [`CacheOptions::adopt`], the load outlives its caller.
     ///
     /// # Errors
     ///
@@ -178,7 +180,7 @@ impl<T: MemoryValue> ReadThrough<T> {
         Fut: Future<Output = Result<T, E>> + MaybeSend + 'static,
     {
         let returns = self.returns();
-        let (run, refresh) = self.started.found.into_run(Execution::Adoptable);
+        let (run, refresh) = self.started.found.into_run(Execution::of_owned(self.started.adopts));
         let mut driver = Driver::adoptable(run, Closure::new(loader, None), returns);
         if let Some(refresh) = refresh {
             driver.refresh(refresh);
@@ -186,8 +188,8 @@ impl<T: MemoryValue> ReadThrough<T> {
         driver
     }
 
-    /// As [`or_load`](Self::or_load), but the load runs in the task of the caller. If the caller is dropped,
-    /// so is the load, and one of the waiters loads instead.
+    /// As [`or_load`](Self::or_load), for a loader that borrows from its caller. It never moves to the
+    /// background.
     ///
     /// # Errors
     ///

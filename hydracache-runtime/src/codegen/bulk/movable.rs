@@ -5,7 +5,7 @@ use std::any::Any;
 
 use super::forms::{BulkArgument, Form};
 use super::plan::count_query;
-use super::several_rows::RowCheck;
+use super::row_check::RowCheck;
 use crate::base::platform::{MaybeSend, sendable};
 use crate::codegen::probing::loader_probe::{InPlace, Outlives};
 use crate::codegen::return_type::Returned;

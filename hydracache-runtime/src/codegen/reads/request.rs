@@ -24,6 +24,8 @@ pub(in crate::codegen) enum Request {
     Refresh,
     /// Refresh the entries of a bulk function in the background.
     Renew,
+    /// Return only the row of the one key of this bulk call.
+    One,
 }
 
 thread_local! {
@@ -198,6 +200,16 @@ pub async fn refresh<Fut: Future>(site: &'static CallSite, call: Fut) -> Fut::Ou
 /// Like [`refresh`], for a blocking function.
 pub fn refresh_blocking<T>(site: &'static CallSite, call: impl FnOnce() -> T) -> T {
     Pending::new(site, Request::Refresh).run(call)
+}
+
+/// Awaits a call of a bulk function with one key, whose result must have no row of another key.
+pub async fn for_one_key<Fut: Future>(site: &'static CallSite, call: Fut) -> Fut::Output {
+    Pending::new(site, Request::One).wait(call).await
+}
+
+/// Like [`for_one_key`], for a blocking function.
+pub fn for_one_key_blocking<T>(site: &'static CallSite, call: impl FnOnce() -> T) -> T {
+    Pending::new(site, Request::One).run(call)
 }
 
 /// Turns a call of a bulk function into a background refresh of its keys.

@@ -21,11 +21,20 @@ impl Claim {
         );
     }
 
+    /// Counts a load that is cancelled with its caller.
+    pub(crate) fn report_lost_load(&self) {
+        if !std::thread::panicking() {
+            self.report_problem(
+                ProblemKind::LostLoad,
+                &"its loads keep ending because their callers give up",
+            );
+        }
+    }
+
     /// Records that this load has returned an error, and so was not lost.
     pub(crate) fn record_not_lost(&self) {
-        if let Some(counters) = &self.counters
-            && counters.incidents.is_any_open()
-        {
+        let counters = self.counters_or_direct();
+        if counters.incidents.is_any_open() {
             counters.incidents.forget(self.key.hash_value());
         }
     }
@@ -33,7 +42,7 @@ impl Claim {
     /// Records that this load has returned a value.
     #[inline]
     pub(crate) fn record_health(&self) {
-        let counters = self.counters.as_ref().unwrap_or(&self.engine.tally.direct);
+        let counters = self.counters_or_direct();
         if counters.incidents.is_any_open() {
             counters.incidents.recover(
                 Some(self.key.hash_value()),

@@ -32,6 +32,7 @@ impl Claim {
         for other in all.others() {
             other.add_dependent(self.engine.id(), || Arc::downgrade(&self.engine) as _);
         }
+        self.check_dropped_caches(&all);
         Some(all)
     }
 

@@ -8,6 +8,7 @@
 //! | `loading.rs` | the loads of nested calls: what their loaders read, and what the loader around them learns of that |
 //! | `own_writes.rs` | loaders whose own writes keep their values out of the cache |
 //! | `reading.rs` | rule 2: what a call inside a loader tracks |
+//! | `short_lives.rs` | values that rarely last, because of a deadline or a cache that their loader reads |
 //! | `states.rs` | the *states* of a recursion: the values that it has loaded |
 //! | `tracking.rs` | how a loader leaves calls out of its dependencies, and how a loader or a write takes other tasks in |
 //! | `writing.rs` | rule 1: a change of a cache reaches the entries that were made of it |
@@ -19,6 +20,7 @@ pub(super) mod deadlock;
 mod loading;
 mod own_writes;
 mod reading;
+mod short_lives;
 mod states;
 mod tracking;
 mod writing;
@@ -65,14 +67,15 @@ impl Dependent for Engine {
 }
 
 impl Drop for Engine {
-    /// Closes the key version table, which entries of other caches may keep alive. A loader that has read a
-    /// closed cache does not depend on it, see `Reads::seal`.
+    /// Invalidates the entries of other caches that were made of this one. Later invalidations could no longer
+    /// reach them.
     fn drop(&mut self) {
-        if let Some(version_table) = self.version_table.get()
-            && !std::thread::panicking()
-            && !self.has_bus()
-        {
-            version_table.close();
+        // A model that has failed must take no more locks.
+        if cfg!(hydracache_shuttle) && std::thread::panicking() {
+            return;
+        }
+        if let Some(version_table) = self.version_table.get() {
+            version_table.close(|| self.validity.next_seq());
         }
     }
 }

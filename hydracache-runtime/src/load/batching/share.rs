@@ -1,4 +1,4 @@
-//! Which rows of a merged query its runner takes.
+//! The rows of a merged query, and which of them each caller takes.
 
 use std::collections::HashSet;
 use std::hash::Hash;
@@ -6,53 +6,47 @@ use std::hash::Hash;
 use foldhash::fast::RandomState;
 
 use super::batcher::{Member, QueryFacts, keys_of};
-use crate::load::bulk::spelling::{Spelling, find_respelled};
-use crate::problem::ProblemKind;
+use crate::load::bulk::Values;
+use crate::load::bulk::spelling::Spellings;
 
-/// Sees the key of each row once. It knows only the type of the keys, so many functions share it.
-pub(super) struct RunnersShare<'a, K> {
-    runner: &'a Member<K>,
-    is_taken_over: bool,
-    /// The keys that only members have asked for, and whose row was not seen yet.
-    of_members: HashSet<&'a K, RandomState>,
-    taken: Vec<&'a K>,
+pub(super) struct Rows<K, V> {
+    values: Values<K, V>,
+    /// The query has read something that only its runner may see.
+    pub(super) are_private: bool,
+    /// There is a row that no caller has asked for.
+    has_unasked: bool,
+    spellings: Spellings,
 }
 
-impl<'a, K: Eq + Hash> RunnersShare<'a, K> {
-    pub(super) fn new(runner: &'a Member<K>, facts: &'a QueryFacts<K>) -> Self {
-        let mut of_members: HashSet<_, _> = facts.members.iter().flat_map(|member| keys_of(member)).collect();
-        for key in keys_of(runner) {
-            of_members.remove(key);
-        }
-        Self { runner, is_taken_over: facts.is_taken_over, of_members, taken: Vec::new() }
+impl<K: Eq + Hash + Clone, V: Clone> Rows<K, V> {
+    pub(super) fn new(values: Values<K, V>, facts: &QueryFacts<K>, are_private: bool) -> Self {
+        let has_unasked = facts.keys.iter().filter(|key| values.contains_key(key)).count() < values.len();
+        Self { values, are_private, has_unasked, spellings: Spellings::default() }
     }
 
-    /// The runner also gets the rows that nobody has asked for, as it would without a batch. After a handover
-    /// these cannot be told from the rows of callers that have left, so it takes only its own.
-    pub(super) fn takes(&mut self, key: &'a K) -> bool {
-        let is_of_member = self.of_members.remove(key);
-        let is_taken =
-            if self.is_taken_over { keys_of(self.runner).any(|own| own == key) } else { !is_of_member };
-        if is_taken {
-            self.taken.push(key);
+    /// The rows of a caller's keys. `None` if one of those may have its row under another spelling, which
+    /// only a query without the keys of other callers can show.
+    pub(super) fn of(&self, caller: &Member<K>) -> Option<Values<K, V>> {
+        let mut own = Values::default();
+        for key in keys_of(caller) {
+            match self.values.get(key) {
+                Some(value) => _ = own.insert(key.clone(), value.clone()),
+                None if self.has_unasked || self.spellings.resemble(key, self.values.keys()) => return None,
+                None => {}
+            }
         }
-        is_taken
+        Some(own)
     }
 
-    /// Reports a row that a member has lost. The member cannot notice that, because it sees only its keys.
-    pub(super) fn report_respelled(self) {
-        let Some(claim) = &self.runner.claim else { return };
-        if self.of_members.is_empty() {
-            return;
+    /// The runner also stores the rows that nobody has asked for, as it would without a batch. It does not
+    /// after a handover, because the query began with another call.
+    pub(super) fn of_runner(&self, runner: &Member<K>, facts: &QueryFacts<K>) -> Option<Values<K, V>> {
+        let mut own = self.of(runner)?;
+        if self.has_unasked && !facts.is_taken_over {
+            let asked: HashSet<&K, RandomState> = facts.keys.iter().collect();
+            let unasked = self.values.iter().filter(|(key, _)| !asked.contains(key));
+            own.extend(unasked.map(|(key, value)| (key.clone(), value.clone())));
         }
-        let own: HashSet<&K, RandomState> = keys_of(self.runner).collect();
-        let mut unasked =
-            self.taken.into_iter().filter(|key| !own.contains(key)).map(Spelling::of).peekable();
-        if unasked.peek().is_some()
-            && let Some(why) =
-                find_respelled(&mut self.of_members.into_iter().map(Spelling::of), &mut unasked)
-        {
-            claim.report_problem(ProblemKind::UnaskedKey, &why);
-        }
+        Some(own)
     }
 }

@@ -5,7 +5,8 @@ use std::hash::Hash;
 use std::pin::{Pin, pin};
 use std::task::{Context, Poll};
 
-use super::batcher::{Batch, Group, Handover, Member, Outcome, Rows};
+use super::batcher::{Batch, Group, Handover, Member, Outcome};
+use super::share::Rows;
 use super::{Address, Caller, Next, Reason, Wait, alone};
 use crate::base::sync::{Arc, Ordering};
 use crate::base::time::clock::{Tick, nanos};
@@ -205,13 +206,13 @@ fn take<K: Eq + Hash + Clone, V: Clone>(
     if rows.are_private || own.has_read() {
         return Next::Alone;
     }
+    let Some(found) = rows.of(own) else { return Next::Alone };
     if let Some(own) = &own.claim
         && let Some(runner) = runner
     {
         own.follow_loader(runner);
     }
-    let found = own.keys.iter().filter_map(|(key, _)| Some((key.clone(), rows.values.get(key)?.clone())));
-    Next::Return(found.collect())
+    Next::Return(found)
 }
 
 /// The permit for a query beside a slow one. `None` at the deadline: all those queries may be waiting for a

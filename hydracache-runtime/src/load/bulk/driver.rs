@@ -8,7 +8,7 @@ use std::task::{Context, Poll};
 
 use futures_util::future::{BoxFuture, FutureExt as _};
 
-use super::spelling::{Spelling, find_respelled};
+use super::spelling::{Spelling, Spellings, find_respelled};
 use super::{BulkRun, Values};
 use crate::base::error::{CacheResult, Error};
 use crate::base::platform::{MaybeSend, sendable};
@@ -64,7 +64,14 @@ impl<K, E, L, F, S, V> BulkDriver<K, E, L, F, S, V> {
         Self { keys, body, detach: None }
     }
 
-    /// Gives up a call that has not returned, as dropping it does. Returns its distinct keys.
+    /// Whether the call has returned no rows, because only the source can answer it: a key is missing, and a
+    /// row that nobody has asked for may be its answer.
+    pub(crate) fn needs_source(&self) -> bool {
+        self.keys.run.needs_source
+    }
+
+    /// Gives up a call that has not returned or [needs the source](Self::needs_source), as dropping it does.
+    /// Returns its distinct keys.
     pub(crate) fn into_keys(mut self) -> Vec<K> {
         std::mem::take(&mut self.keys.all)
     }
@@ -133,6 +140,9 @@ impl<K: Eq + Hash + Clone, E> Keys<K, E> {
         let entries = result.map_err(|failure| loader.error.take(&failure))?;
         // The loader borrows the keys, which are moved out next.
         drop(loader);
+        if self.run.needs_source {
+            return Poll::Ready(Ok(Vec::new()));
+        }
         let pairs = std::mem::take(&mut self.all).into_iter().zip(entries);
         Poll::Ready(Ok(pairs.filter_map(|(key, entry)| Some((key, entry?))).collect()))
     }
@@ -233,6 +243,12 @@ impl<K: Eq + Hash + Clone, E> BulkLoader for Lent<'_, K, E> {
         }
         let mut missing = missing.iter().map(|&at| Spelling::of(&self.keys[at]));
         find_respelled(&mut missing, &mut self.rows.keys().map(Spelling::of))
+    }
+
+    fn resemble(&self, missing: &[usize], found: &[usize]) -> Vec<bool> {
+        let spellings = Spellings::default();
+        let found = found.iter().map(|&at| &self.keys[at]);
+        missing.iter().map(|&at| spellings.resemble(&self.keys[at], found.clone())).collect()
     }
 
     fn store_rows(&mut self, read_stamp: ReadStamp, report: &dyn Fn(Error)) {

@@ -1,12 +1,14 @@
 //! Rows that a source returns under another spelling of a requested key, such as `Bob` for `bob`.
 //!
-//! The caller does not get such a row. Other unrequested rows are harmless, because a loader may prefetch.
+//! The cache cannot tell which key such a row answers. So it neither stores nor shares the absence of a key
+//! that may have one.
 //!
 //! A key needs only `Hash`, so its text is taken from what it feeds to a hasher. That needs no code for each
 //! function, and works for strings inside tuples and structs too.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::hash::{DefaultHasher, Hash, Hasher};
+use std::sync::OnceLock;
 
 /// What a key feeds to a hasher.
 #[derive(Default)]
@@ -50,6 +52,20 @@ impl Hasher for Spelling {
 
     fn finish(&self) -> u64 {
         self.folded.finish()
+    }
+}
+
+/// The keys of the rows of one query, without regard to case and trailing spaces.
+#[derive(Debug, Default)]
+pub struct Spellings(OnceLock<HashSet<u64>>);
+
+impl Spellings {
+    /// Whether `key` differs from one of the `returned` keys at most in case or trailing spaces. Those are read
+    /// only once, and only for a key with text. So each call must pass the same ones.
+    pub fn resemble<'k, K: Hash + 'k>(&self, key: &K, returned: impl Iterator<Item = &'k K>) -> bool {
+        let key = Spelling::of(key);
+        let all = || returned.map(|key| Spelling::of(key).finish()).collect();
+        !key.texts.is_empty() && self.0.get_or_init(all).contains(&key.finish())
     }
 }
 

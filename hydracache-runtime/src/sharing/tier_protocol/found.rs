@@ -14,9 +14,11 @@ use crate::base::time::clock::{Tick, nanos};
 use crate::dependency::Name;
 use crate::engine::{Engine, EntrySpec, Life};
 use crate::entry::Entry;
+use crate::entry::encoding::note;
 use crate::key::Definition;
 use crate::key::tag::{MAX_TAGS, Reserved, counted};
 use crate::lease::{CopyUse, Marker, SeenMarkers};
+use crate::sharing::deadline;
 use crate::sharing::tier_storage::{History, Record, TierRead, Token, Value};
 
 /// A valid value.
@@ -62,6 +64,7 @@ impl Reader<'_> {
             return Some(Life {
                 loaded_at: read_at,
                 fresh_until: read_at.plus(nanos(remaining)),
+                deadline: Tick::NEVER,
                 read_at,
                 is_manually_expired: false,
             });
@@ -74,7 +77,9 @@ impl Reader<'_> {
             return None;
         }
         let is_manually_expired = history.replaced_body == super::expire::EXPIRED;
-        Some(Life { loaded_at, fresh_until, read_at, is_manually_expired })
+        let until_deadline = note::of(&value.payload).and_then(deadline::read);
+        let deadline = until_deadline.map_or(Tick::NEVER, |span| loaded_at.plus(nanos(span)));
+        Some(Life { loaded_at, fresh_until, deadline, read_at, is_manually_expired })
     }
 
     /// The body that has made the value, if that is another body of the reader's own function.

@@ -214,7 +214,7 @@ async fn a_dropped_dependency_is_not_part_of_a_cycle() {
         let (open_slow, slow_opened) = oneshot::channel::<()>();
         let (first, second) = (cache.clone(), cache.clone());
         let mut top = pin!(cache.get_or_load("top", CacheOptions::new(), || async move {
-            let mut slow = Box::pin(first.get_or_load("slow", CacheOptions::new(), || async move {
+            let mut slow = Box::pin(first.get_or_load("slow", CacheOptions::new().adopt(), || async move {
                 slow_opened.await.unwrap();
                 second.get_or_load("top", CacheOptions::new(), || async { Ok::<_, Error>(9_u64) }).await
             }));

@@ -60,7 +60,7 @@ fn call(
             }
             Ok::<_, Error>(sum % 7)
         };
-        cache.get_or_load(key.to_string(), CacheOptions::new(), load).await
+        cache.get_or_load(key.to_string(), CacheOptions::new().adopt(), load).await
     }
     .boxed()
 }

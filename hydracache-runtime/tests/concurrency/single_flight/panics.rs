@@ -81,7 +81,7 @@ async fn after_a_panic_in_a_detached_load_a_waiter_loads() {
     for eviction in EVICTIONS {
         let (cache, source) = (roomy(eviction), Source::new(1));
         let (gate, load) = panicking_load();
-        let mut leader = Box::pin(cache.get_or_insert_with("k", CacheOptions::new(), || load));
+        let mut leader = Box::pin(cache.get_or_insert_with("k", CacheOptions::new().adopt(), || load));
         assert!(poll!(leader.as_mut()).is_pending());
         let mut waiter = pin!(cache.get_or_insert_with("k", CacheOptions::new(), || source.load()));
         assert!(poll!(waiter.as_mut()).is_pending());

@@ -149,7 +149,7 @@ fn never_written() {}
 
 #[hydracache::test(audit)]
 async fn the_coverage_names_what_was_not_seen() {
-    let _ = (put_covered(), covered(1), never_read, never_written);
+    let _ = (covered(1), put_covered(), covered(1), never_read, never_written);
     let coverage = AuditCoverage::of_this_process();
     let has = |names: &[String], name: &str| names.iter().any(|known| known.ends_with(name));
     assert!(has(&coverage.never_checked, "::never_read") && !has(&coverage.never_checked, "::covered"));

@@ -1,5 +1,7 @@
 //! Cached functions that call cached functions.
 
+mod deadlines;
+mod dropped_caches;
 mod lifetimes;
 mod lists;
 mod race;

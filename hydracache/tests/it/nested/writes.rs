@@ -40,3 +40,30 @@ async fn a_loader_that_invalidates_what_it_has_read_is_never_stored_and_reported
     assert_eq!([99; 4].map(|always| touch(&world, always)), [1, 2, 3, 4]);
     assert_eq!(touch::stats().not_stored, 2);
 }
+
+#[test]
+fn a_put_stores_only_after_a_load_has_shown_no_nested_call() {
+    #[hydracache::cached]
+    fn tax() -> u32 {
+        10
+    }
+    #[hydracache::cached]
+    fn net(_id: u32) -> u32 {
+        100
+    }
+    #[hydracache::cached]
+    fn gross(_id: u32) -> u32 {
+        100 + tax()
+    }
+    #[hydracache::cache_put(net(id))]
+    #[hydracache::cache_put(gross(id))]
+    fn save(id: u32) -> u32 {
+        7
+    }
+    crate::support::isolated_sync(|| {
+        save(1);
+        assert_eq!((net::peek(1), gross::peek(1)), (None, None));
+        assert_eq!((net(2), gross(2), save(1)), (100, 110, 7));
+        assert_eq!((net::peek(1), gross::peek(1)), (Some(7), None));
+    });
+}

@@ -16,7 +16,7 @@ async fn unshared(source: Source) -> std::io::Result<u64> {
     source.load().await.map_err(|Down| std::io::Error::other("429"))
 }
 
-#[cached(skip(source), ttl = "10s", stale_while_revalidate = "1h", load_timeout = "2s")]
+#[cached(skip(source), ttl = "10s", stale_while_revalidate = "1h", load_timeout = "2s", adopt = true)]
 async fn keys(source: Source) -> Result<u64, LoadError> {
     Ok(source.load().await.unwrap())
 }
@@ -67,21 +67,6 @@ fn an_explicit_errors_inherits_no_lifetime_but_ends_with_an_invalidation() {
 }
 
 #[test]
-fn a_load_outlives_its_caller_although_its_body_names_the_function() {
-    #[cached(skip(source))]
-    async fn rate(source: Source) -> Result<u64, Down> {
-        let previous = rate::peek().unwrap_or_default();
-        let rate: u64 = source.load().await?;
-        Ok(rate + previous)
-    }
-    simulate(async || {
-        timeout(seconds(1), rate(Source::new(&[(2, Ok(7))]))).await.unwrap_err();
-        sleep(seconds(2)).await;
-        assert_eq!(rate::peek(), Some(7));
-    });
-}
-
-#[test]
 fn the_time_of_a_value_counts_from_the_start_of_its_load() {
     simulate(async || {
         pull(Source::new(&[(20, Ok(7))])).await.unwrap();
@@ -124,7 +109,7 @@ fn an_error_without_clone_is_reported_only_if_it_multiplies_many_loads() {
 
 #[test]
 fn an_adopted_load_that_is_stopped_is_reported_unless_another_has_replaced_it() {
-    #[cached(skip(source))]
+    #[cached(skip(source), adopt = true)]
     async fn download(source: Source) -> Result<u64, Down> {
         source.load().await
     }
@@ -154,7 +139,7 @@ fn a_load_timeout_is_reported_only_if_no_caller_gets_it() {
 
 #[test]
 fn a_load_timeout_that_ends_one_hung_load_is_not_reported() {
-    #[cached(skip(source), load_timeout = "10s")]
+    #[cached(skip(source), load_timeout = "10s", adopt = true)]
     async fn row(source: Source, id: u8) -> Result<u64, LoadError> {
         Ok(source.load().await.unwrap())
     }

@@ -10,7 +10,7 @@ use tokio::time::{sleep, timeout};
 use super::{HANGS, Source, at_once, millis, seconds, simulate};
 use crate::support::{Down, runtime_over, simulated, warnings};
 
-#[cached(skip(source), ttl = "10s", wait_timeout = "5s", hedge = false)]
+#[cached(skip(source), ttl = "10s", wait_timeout = "5s", hedge = false, adopt = true)]
 async fn row(source: Source, id: u8) -> Result<u64, Down> {
     source.load().await
 }

@@ -30,17 +30,17 @@ impl Pool {
     }
 }
 
-#[cached(skip(pool, takes))]
+#[cached(skip(pool, takes), adopt = true)]
 async fn plain(pool: Pool, id: u64, takes: u64) -> Answer {
     pool.query(takes).await
 }
 
-#[cached(skip(pool, takes), load_timeout = "2s")]
+#[cached(skip(pool, takes), load_timeout = "2s", adopt = true)]
 async fn with_timeout(pool: Pool, id: u64, takes: u64) -> Answer {
     pool.query(takes).await
 }
 
-#[cached(skip(pool, takes), adopt = false)]
+#[cached(skip(pool, takes))]
 async fn not_adopted(pool: Pool, id: u64, takes: u64) -> Answer {
     pool.query(takes).await
 }

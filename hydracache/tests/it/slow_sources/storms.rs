@@ -58,7 +58,7 @@ impl Storm {
     }
 }
 
-#[cached(skip(storm), tags = ["storm"], ttl = "2s", errors = "1s")]
+#[cached(skip(storm), tags = ["storm"], ttl = "2s", errors = "1s", adopt = true)]
 async fn adopted(storm: Arc<Storm>) -> Read {
     storm.read().await
 }
@@ -68,7 +68,7 @@ async fn cancelled(storm: &Storm) -> Read {
     storm.read().await
 }
 
-#[cached(skip(storm), tags = |_| ["storm"], unless = |_| true)]
+#[cached(skip(storm), tags = |_| ["storm"], unless = |_| true, adopt = true)]
 async fn unstored(storm: Arc<Storm>) -> Read {
     storm.read().await
 }
@@ -88,7 +88,7 @@ async fn soft(storm: Arc<Storm>) -> Read {
     storm.read().await
 }
 
-#[cached(skip(storm), ttl = "2s")]
+#[cached(skip(storm), ttl = "2s", adopt = true)]
 async fn nested(storm: Arc<Storm>) -> Read {
     cancelled(&storm).await
 }

@@ -176,12 +176,16 @@ async fn save(pair: &Pair, id: u64, meanwhile: impl Future<Output = ()>) {
 async fn the_values_of_a_write_survive_its_own_tags_only() {
     on_each_tier(async |pair| {
         let both = async || [book(pair, 7).await, stated(pair, 7).await];
+        // A write stores values only for functions that its process has loaded.
+        pair.rows.lock().unwrap().insert(1);
+        pair.call(0, async { (book(pair, 1).await, stated(pair, 1).await) }).await;
+        pair.rows.lock().unwrap().clear();
         assert_eq!(pair.call(1, loans(pair)).await, []);
         pair.call(0, save(pair, 7, async {})).await;
         for process in [0, 1] {
             assert_eq!(pair.call(process, both()).await, [Some(Book(7)), Some(Book(7))]);
         }
-        assert_eq!((pair.loads(), pair.call(1, loans(pair)).await), (1, vec![Loan(7)]));
+        assert_eq!((pair.loads(), pair.call(1, loans(pair)).await), (3, vec![Loan(7)]));
         for deleter in &pair.processes {
             let delete = async {
                 pair.rows.lock().unwrap().clear();

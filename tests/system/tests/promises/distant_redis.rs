@@ -47,6 +47,8 @@ async fn each_round_trip_of_a_write_with_two_attributes_has_its_own_timeout() {
         .tier_timeout(ROUND_TRIP.mul_f32(2.9))
         .near_lease(HUNG);
     let test = async {
+        // A write stores values only for a function that has loaded one.
+        note(u64::MAX).await;
         let mut ids = 0..;
         while !succeeds(ids.next().unwrap()).await {}
         is_far.store(true, Ordering::SeqCst);

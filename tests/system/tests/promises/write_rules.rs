@@ -189,7 +189,13 @@ fn a_refresh_ends_an_older_value_that_arrives_during_its_load() {
     }
 }
 
-#[cache_put(rate())]
+/// A write can store its value without a load, because it has no dependencies.
+#[cached(ttl = "1m", stale_on_error = "1h", independent)]
+fn written_rate() -> Result<u64, &'static str> {
+    fallible()
+}
+
+#[cache_put(written_rate())]
 fn save() -> u64 {
     1
 }
@@ -201,7 +207,7 @@ fn the_value_of_a_process_that_only_writes_has_a_stale_window() {
         nodes.near.sync_scope(save);
         source.0.store(0, SeqCst);
         nodes.advance(Duration::from_mins(2));
-        assert_eq!(nodes.far.sync_scope(rate), Ok(1), "{place:?}");
+        assert_eq!(nodes.far.sync_scope(written_rate), Ok(1), "{place:?}");
     }
 }
 

@@ -241,3 +241,58 @@ fn an_expired_key_with_a_type_argument_keeps_its_stale_window() {
         assert_eq!((shared.run(async { of_type::<String>() }).await, shared.loads()), (Ok(1), 2));
     });
 }
+
+#[cached(ttl = |_| Duration::from_secs(100))]
+async fn session() -> Row {
+    load()
+}
+
+#[cached(ttl = "1m")]
+async fn permissions() -> Row {
+    session().await
+}
+
+#[cached(ttl = "1h", memory_only)]
+async fn menu(asks_session: bool) -> Row {
+    if asks_session { session().await } else { permissions().await }
+}
+
+#[test]
+fn a_deadline_is_inherited_through_the_tier() {
+    on_both(async |shared| {
+        shared.run(permissions()).await.unwrap();
+        shared.advance(30);
+        shared.set(2);
+        let process = shared.process();
+        let menus = async || on(&process, async { [menu(true).await, menu(false).await] }).await;
+        assert_eq!(menus().await, [Ok(1); 2]);
+        shared.advance(50);
+        assert_eq!(menus().await, [Ok(1); 2]);
+        assert_eq!(on(&process, async { menu::stats().loads }).await, 2, "a plain `ttl` is no deadline");
+        shared.advance(21);
+        assert_eq!(menus().await, [Ok(2); 2]);
+    });
+}
+
+struct Shop;
+
+#[hydracache::cached_impl(receiver = skip)]
+impl Shop {
+    #[cached(ttl = "1m", stale_while_revalidate = "1h")]
+    async fn price(self: std::sync::Arc<Self>) -> Row {
+        load()
+    }
+}
+
+#[test]
+fn a_method_that_consumes_its_instance_revalidates_without_adopt() {
+    on_both(async |shared| {
+        let price = || std::sync::Arc::new(Shop).price();
+        shared.run(price()).await.unwrap();
+        shared.advance(90);
+        shared.set(2);
+        let process = shared.process();
+        assert_eq!(on(&process, price()).await, Ok(1));
+        until(async || on(&process, price()).await == Ok(2)).await;
+    });
+}

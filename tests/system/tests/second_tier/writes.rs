@@ -29,10 +29,12 @@ fn other_processes_get_the_written_value_without_a_load() {
     on_both(async |shared| {
         shared.run(page()).await;
         let writer = shared.process();
+        // A write stores its value once its process has seen that `row` calls no cached function.
+        on(&writer, row(1)).await;
         on(&writer, save(1, async { 2 })).await;
         assert_eq!(on(&writer, page()).await, 2);
         assert_eq!(shared.run(async { [page::find().await, row::find(1).await] }).await, [Some(2); 2]);
-        shared.run(async { save_blocking(1, 3) }).await;
+        shared.run(async { (row(1).await, save_blocking(1, 3)) }).await;
         assert_eq!((shared.run(page()).await, shared.loads()), (3, 1));
     });
 }
@@ -41,6 +43,7 @@ fn other_processes_get_the_written_value_without_a_load() {
 /// gets.
 async fn overlap(shared: &Shared, in_same_process: bool, second: impl Future<Output = ()>) -> u64 {
     let first = shared.process();
+    on(&first, row(9)).await;
     let other = if in_same_process { first.clone() } else { shared.process() };
     let write = async {
         shared.set(3);

@@ -135,3 +135,32 @@ async fn calls_that_wait_for_a_slow_source_cost_no_lease() {
     assert_eq!(calls.await.unwrap().len(), 1_100);
     assert!(b.cache.stats().loads > 0);
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_deadline_is_inherited_through_the_owner() {
+    #[cached(ttl = |_| Duration::from_secs(2))]
+    fn ticket(id: u64) -> u64 {
+        id
+    }
+    #[cached(name = "network.pass", ttl = "1h", loader)]
+    async fn pass(id: u64) -> u64 {
+        ticket(id)
+    }
+    #[cached(ttl = "1h")]
+    async fn gate(id: u64) -> u64 {
+        pass(id).await
+    }
+
+    let [a, b, c] = three().await;
+    let [of_a, _of_b, _of_c] = runtimes([&a.cache, &b.cache, &c.cache]).await;
+    owned_by_b([&a, &b, &c]).await;
+    let test = async {
+        let mut id = 0;
+        while pass::stats().loaded_by_owner == 0 {
+            id += 1;
+            gate(id).await;
+        }
+        test_tools::wait::eventually(async || gate::peek(id).is_none()).await;
+    };
+    of_a.scope(test).await;
+}

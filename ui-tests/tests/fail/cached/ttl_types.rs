@@ -30,4 +30,13 @@ mod ttl_is_an_option {
     }
 }
 
+mod ttl_closure_returns_an_optional_duration {
+    use std::time::SystemTime;
+
+    #[hydracache::cached(ttl = |end| end.duration_since(SystemTime::now()).ok())]
+    fn token() -> SystemTime {
+        SystemTime::now()
+    }
+}
+
 fn main() {}

@@ -59,6 +59,8 @@ fn generic<T: ToString>(name: T) -> Vec<String> {
 
 #[hydracache::test]
 async fn runs() {
+    // A write stores values only for functions that have loaded one.
+    let _ = (get("", 9, "eu").await, names());
     let stored = |id| get::peek(id).map(|user| user.name);
     assert_eq!((rename(1, "a").await.unwrap().name, stored(1)), ("a".to_owned(), Some("a".to_owned())));
     assert!(rename(1, "").await.is_err());

@@ -19,15 +19,6 @@ impl From<Minutes> for Duration {
     }
 }
 
-/// A lifetime of the user that converts to what the closure could always return.
-struct Lifetime;
-
-impl From<Lifetime> for Option<Duration> {
-    fn from(_: Lifetime) -> Self {
-        Some(MINUTE)
-    }
-}
-
 #[cached(
     ttl = 10 * MINUTE, idle = minutes.into(), none = [MINUTE; 2].iter().sum(), errors = MINUTE,
     refresh_ahead = MINUTE, stale_while_revalidate = grace.unwrap_or_default(), stale_on_error = "1h",
@@ -50,19 +41,18 @@ macro_rules! with_ttl {
 with_ttl! {
     system_time: SystemTime = SystemTime::now() + MINUTE, |end| *end;
     instant: Option<Instant> = Some(Instant::now() + MINUTE), |end| *end;
-    endless: u8 = 1, |_| None;
-    own_type: u8 = 1, |_| Lifetime;
-    summed: Vec<Duration> = vec![MINUTE], |parts| Some(parts.iter().sum());
-    converted: Option<Minutes> = Some(Minutes(1)), |life| life.map(Into::into);
+    endless: u8 = 1, |_| None::<Instant>;
+    summed: Vec<Duration> = vec![MINUTE], |parts| parts.iter().sum::<Duration>();
+    converted: Option<Minutes> = Some(Minutes(1)), |life| life.map_or(Duration::MAX, Into::into);
 }
 
-/// The result of an auction that has ended is final. So this `None` is meant, and must get no warning.
-#[cached(ttl = |ends_at| ends_at.duration_since(SystemTime::now()).ok())]
+/// The result of an auction that has ended is final. So no limit is meant here.
+#[cached(ttl = |ends_at| ends_at.duration_since(SystemTime::now()).ok().unwrap_or(Duration::MAX))]
 fn auction() -> SystemTime {
     SystemTime::now() - MINUTE
 }
 
-#[cached(ttl = |life| *life)]
+#[cached(ttl = |life| (*life).into().unwrap_or_default())]
 fn generic<T: Into<Option<Duration>> + Copy + Default + Send + Sync + 'static>() -> T {
     T::default()
 }
@@ -95,7 +85,7 @@ with_copy! {
 async fn runs() {
     assert_eq!(with_all(1, Minutes(1), None).await.unwrap(), Some(1));
     assert_eq!((system_time(), instant(), auction()), (system_time(), instant(), auction()));
-    assert_eq!((endless(), own_type(), summed(), converted().is_some()), (1, 1, vec![MINUTE], true));
+    assert_eq!((endless(), summed(), converted().is_some()), (1, vec![MINUTE], true));
     assert_eq!((generic::<Option<Duration>>(), generic_error::<u8>()), (None, Err(0)));
     assert!(by_closure().is_err() && by_typed_closure().is_err() && by_path().is_err());
 }

@@ -46,6 +46,7 @@ fn returns_nothing() {}
 #[test]
 fn runs() {
     crate::isolated(|| {
+        get(1);
         assert_eq!((before(1), after(1), get::peek(1)), (1, 1, None));
         forgotten();
         returns_nothing();

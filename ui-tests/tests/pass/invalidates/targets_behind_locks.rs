@@ -44,6 +44,7 @@ fn is_send<T: Send>(value: T) -> T {
 
 #[hydracache::test]
 async fn runs() {
+    basket(0);
     let mut till = Till(Mutex::new(7));
     assert_eq!((till.put(), basket::peek(7)), (7, Some(7)));
     assert_eq!((is_send(till.add()).await, basket::peek(7)), (7, None));

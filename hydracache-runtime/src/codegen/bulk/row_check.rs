@@ -1,7 +1,9 @@
-//! A function with `by` whose body returns several rows for one key, such as the comments of a post.
+//! Calls whose rows do not match their keys. Such a call starts again without the cache.
 //!
-//! An entry holds one row. So the call that finds this out gives up its load, and starts again without the
-//! cache. All later calls of the function do so at once. They return all rows of each key.
+//! | the body returns | then |
+//! |---|---|
+//! | several rows for one key, such as the comments of a post | An entry holds one row. So the call gives up its load, and all later calls of the function bypass the cache at once. |
+//! | no row for a key, and a row that nobody has asked for | That row may be the answer, as `Bob` is for `bob`. So the call returns all that the body returns. |
 
 use std::collections::{HashMap, HashSet};
 use std::future::Future;
@@ -13,17 +15,21 @@ use super::forms::BulkArgument;
 use crate::base::sync::PlainMutex;
 use crate::cache::bulk::distinct;
 use crate::codegen::reads::locate::warn_of;
+use crate::codegen::reads::request::Request;
 use crate::functions::descriptors::call_site::CallSite;
 use crate::functions::descriptors::function_state::FunctionState;
 use crate::functions::runtime::with_function;
-use crate::load::bulk::spelling::{Spelling, find_respelled};
+use crate::load::bulk::spelling::Spellings;
 use crate::problem::ProblemKind;
 
 /// Checks the rows of the queries of one call.
 pub(super) struct RowCheck<K, V> {
     site: &'static CallSite,
-    /// `None` for a map, which cannot repeat a key.
-    state: Option<PlainMutex<State<K, V>>>,
+    /// A map cannot repeat a key.
+    is_list: bool,
+    /// The call is `one` of the handle, which must never return the row of another key.
+    is_for_one_key: bool,
+    state: PlainMutex<State<K, V>>,
 }
 
 enum State<K, V> {
@@ -44,32 +50,27 @@ impl<K: BulkArgument, V> State<K, V> {
 }
 
 impl<K: BulkArgument, V> RowCheck<K, V> {
-    pub(super) fn new(site: &'static CallSite, is_list: bool, keys: &[K]) -> Self {
-        if !is_list {
-            return Self { site, state: None };
-        }
-        let state = if has_several_rows(site) { State::bypassing(keys) } else { State::Unique };
-        Self { site, state: Some(PlainMutex::new(state)) }
+    pub(super) fn new(site: &'static CallSite, is_list: bool, request: Option<Request>, keys: &[K]) -> Self {
+        let state = if is_list && has_several_rows(site) { State::bypassing(keys) } else { State::Unique };
+        Self { site, is_list, is_for_one_key: request == Some(Request::One), state: PlainMutex::new(state) }
     }
 
-    /// Whether the call runs without the cache, because the function has had several rows for a key.
+    /// Whether the call runs without the cache.
     pub(super) fn bypasses(&self) -> bool {
-        let Some(state) = &self.state else { return false };
-        matches!(*state.lock(), State::Bypassing { .. })
+        matches!(*self.state.lock(), State::Bypassing { .. })
     }
 
     /// The rows that the cache may see. `None` if a key has several: then the query must never return, so
     /// that nothing is stored or shared, and [`watch`](Self::watch) ends the load.
     pub(super) fn admit(&self, rows: Vec<(K, V)>) -> Option<Vec<(K, V)>> {
-        let Some(state) = &self.state else { return Some(rows) };
-        if let State::Bypassing { rows: kept, .. } = &mut *state.lock() {
+        if let State::Bypassing { rows: kept, .. } = &mut *self.state.lock() {
             // The rows reach the caller through `take_rows`, past the cache.
             *kept = rows;
             // Without values, a loader around the call depends on every tag that a value could have added.
             return Some(Vec::new());
         }
-        if repeats_a_key(rows.len(), &|at| &rows[at].0) {
-            *state.lock() = State::Repeated;
+        if self.is_list && repeats_a_key(rows.len(), &|at| &rows[at].0) {
+            *self.state.lock() = State::Repeated;
             report(self.site);
             return None;
         }
@@ -81,26 +82,22 @@ impl<K: BulkArgument, V> RowCheck<K, V> {
         Watch { check: self, load }
     }
 
-    /// Makes the call bypass the cache in its second turn, after its first load was given up.
+    /// Makes the call bypass the cache in its second turn.
     pub(super) fn begin_bypass(&self, keys: &[K]) {
-        if let Some(state) = &self.state {
-            *state.lock() = State::bypassing(keys);
-        }
+        *self.state.lock() = State::bypassing(keys);
     }
 
-    /// The rows of a call that has bypassed the cache. As with the cache, these are only the rows of its
-    /// keys, in the order of those keys.
+    /// The rows of a call that has bypassed the cache.
     pub(super) fn take_rows(&self) -> Option<Vec<(K, V)>> {
-        let Some(state) = &self.state else { return None };
-        match &mut *state.lock() {
-            State::Bypassing { positions, rows } => {
-                // The rows of other keys go to the end. `retain` would compile more code for each function.
-                rows.sort_by_cached_key(|(key, _)| positions.get(key).copied().unwrap_or(usize::MAX));
-                rows.truncate(count_requested(self.site, positions, rows.len(), &|at| &rows[at].0));
-                Some(mem::take(rows))
-            }
-            State::Unique | State::Repeated => None,
+        let State::Bypassing { positions, rows } = &mut *self.state.lock() else { return None };
+        if let Some(places) = places_of_rows(positions, self.is_for_one_key, rows.len(), &|at| &rows[at].0) {
+            let mut placed: Vec<_> = places.into_iter().zip(mem::take(rows)).collect();
+            placed.sort_by_key(|(place, _)| *place);
+            return Some(
+                placed.into_iter().filter(|(place, _)| place.is_some()).map(|(_, row)| row).collect(),
+            );
         }
+        Some(mem::take(rows))
     }
 }
 
@@ -119,10 +116,7 @@ impl<K, V, F: Future + Unpin> Future for Watch<'_, K, V, F> {
         if let Poll::Ready(output) = Pin::new(&mut *self.load).poll(context) {
             return Poll::Ready(Some(output));
         }
-        match &self.check.state {
-            Some(state) if matches!(*state.lock(), State::Repeated) => Poll::Ready(None),
-            _ => Poll::Pending,
-        }
+        if matches!(*self.check.state.lock(), State::Repeated) { Poll::Ready(None) } else { Poll::Pending }
     }
 }
 
@@ -134,23 +128,29 @@ fn repeats_a_key<K: BulkArgument>(rows: usize, key_at: KeyAt<'_, K>) -> bool {
     rows > 1 && distinct((0..rows).map(key_at)).len() < rows
 }
 
-/// Counts the rows of the requested keys. Reports any others, because the caller does not get them.
-fn count_requested<K: BulkArgument>(
-    site: &'static CallSite,
+/// The position of each row's key in the call, and `None` for a row that the caller does not get. As with the
+/// cache, it gets the rows in the order of its keys, and none that the body has prefetched. A row whose key
+/// differs from one of them only in case or trailing spaces comes last.
+///
+/// The result is `None` if the caller gets the rows as they are, because another row may answer a missing key.
+fn places_of_rows<K: BulkArgument>(
     positions: &HashMap<K, usize>,
+    is_for_one_key: bool,
     rows: usize,
     key_at: KeyAt<'_, K>,
-) -> usize {
-    let requested = (0..rows).filter(|&at| positions.contains_key(key_at(at))).count();
-    if requested < rows {
-        let returned: HashSet<&K> = (0..rows).map(key_at).collect();
-        let mut missing = positions.keys().filter(|key| !returned.contains(key)).map(Spelling::of);
-        let mut unasked = (0..rows).map(key_at).filter(|key| !positions.contains_key(key)).map(Spelling::of);
-        let why = find_respelled(&mut missing, &mut unasked);
-        let why = why.unwrap_or_else(|| format!("it has returned {} of them", rows - requested));
-        warn_of(site, ProblemKind::UnaskedKey, &why);
+) -> Option<Vec<Option<usize>>> {
+    let mut places: Vec<_> = (0..rows).map(|at| positions.get(key_at(at)).copied()).collect();
+    let answered: HashSet<_> = places.iter().flatten().collect();
+    if answered.len() < positions.len() && places.contains(&None) && !is_for_one_key {
+        return None;
     }
-    requested
+    let asked = Spellings::default();
+    for (at, place) in places.iter_mut().enumerate() {
+        if place.is_none() && asked.resemble(key_at(at), positions.keys()) {
+            *place = Some(usize::MAX);
+        }
+    }
+    Some(places)
 }
 
 fn first_positions<K: BulkArgument>(keys: &[K]) -> HashMap<K, usize> {

@@ -1,0 +1,138 @@
+//! An error inside the value is returned, but not stored.
+
+#![allow(clippy::unnecessary_wraps, reason = "the wrappers are what is tested")]
+
+use std::collections::HashMap;
+use std::sync::atomic::{AtomicU8, Ordering::SeqCst};
+use std::time::Duration;
+
+use hydracache::testing::ManualClock;
+use hydracache::{CacheOptions, HydraCache, Runtime, cached};
+
+use crate::support::{isolated, isolated_sync, runtime_over};
+
+type Answer = Result<u8, String>;
+
+/// Fails once, and then counts its requests.
+#[derive(Default)]
+struct Source(AtomicU8);
+
+impl Source {
+    fn request(&self) -> Answer {
+        Some(self.0.fetch_add(1, SeqCst)).filter(|count| *count != 0).ok_or_else(|| "502".to_owned())
+    }
+}
+
+/// The results of three calls.
+fn thrice(call: impl Fn(&Source) -> Answer) -> [Option<u8>; 3] {
+    let source = Source::default();
+    isolated_sync(|| [(); 3].map(|()| call(&source).ok()))
+}
+
+const ONLY_THE_VALUE_IS_STORED: [Option<u8>; 3] = [None, Some(1), Some(1)];
+
+#[test]
+fn an_error_inside_ok_or_some_is_not_stored() {
+    #[cached(skip(source))]
+    fn in_ok(source: &Source) -> Result<Answer, ()> {
+        Ok(source.request())
+    }
+    #[cached(skip(source))]
+    fn in_some(source: &Source) -> Option<Answer> {
+        Some(source.request())
+    }
+    #[cached(skip(source))]
+    fn deeper(source: &Source) -> Result<Result<Option<Answer>, ()>, ()> {
+        Ok(Ok(Some(source.request())))
+    }
+    #[cached(bulk = ids, skip(source))]
+    fn of_each_key(source: &Source, ids: &[u8]) -> HashMap<u8, Answer> {
+        ids.iter().map(|id| (*id, source.request())).collect()
+    }
+
+    assert_eq!(thrice(|source| in_ok(source).unwrap()), ONLY_THE_VALUE_IS_STORED);
+    assert_eq!(thrice(|source| in_some(source).unwrap()), ONLY_THE_VALUE_IS_STORED);
+    assert_eq!(thrice(|source| deeper(source).unwrap().unwrap().unwrap()), ONLY_THE_VALUE_IS_STORED);
+    assert_eq!(thrice(|source| of_each_key::one(source, 7).unwrap()), ONLY_THE_VALUE_IS_STORED);
+}
+
+#[test]
+fn an_error_needs_no_serde() {
+    #[derive(Clone)]
+    struct Down;
+    #[cached(skip(source))]
+    fn opaque(source: &Source) -> Option<Result<u8, Down>> {
+        Some(source.request().map_err(|_| Down))
+    }
+    assert_eq!(
+        thrice(|source| opaque(source).unwrap().map_err(|Down| String::new())),
+        ONLY_THE_VALUE_IS_STORED
+    );
+}
+
+#[test]
+fn behind_a_type_parameter_the_name_of_the_type_decides() {
+    #[cached(skip(make))]
+    fn opaque<T: Clone + Send + Sync + 'static>(make: &dyn Fn() -> T) -> T {
+        make()
+    }
+    #[cached(skip(make))]
+    fn with_serde<T: hydracache::value::CacheValue>(make: &dyn Fn() -> T) -> T {
+        make()
+    }
+
+    assert_eq!(thrice(|source| opaque(&|| source.request())), [None, Some(1), Some(2)]);
+    assert_eq!(thrice(|source| with_serde(&|| source.request())), ONLY_THE_VALUE_IS_STORED);
+    assert_eq!(thrice(|source| Ok(opaque(&|| source.request().unwrap_or(9)))), [Some(9); 3]);
+}
+
+#[test]
+fn an_option_stores_a_deliberate_error() {
+    #[cached(skip(source), cache_inner_errors)]
+    fn verdict(source: &Source) -> Result<Answer, ()> {
+        Ok(source.request())
+    }
+    assert_eq!(thrice(|source| verdict(source).unwrap()), [None; 3]);
+}
+
+#[test]
+fn no_stale_value_undoes_a_denial_and_a_substitute_expires() {
+    #[cached(skip(answer), ttl = "1m", stale_on_error = "1h")]
+    fn permission(answer: Result<Result<(), ()>, &'static str>) -> Result<Result<(), ()>, &'static str> {
+        answer
+    }
+    #[cached(skip(source))]
+    fn name(source: &Source) -> Option<Answer> {
+        Some(source.request())
+    }
+    #[cached(skip(source))]
+    fn page(source: &Source) -> u8 {
+        name(source).unwrap().unwrap_or(9)
+    }
+
+    let clock = ManualClock::new();
+    runtime_over(HydraCache::local().clock(clock.clone()).build()).sync_scope(|| {
+        let source = Source::default();
+        assert_eq!((permission(Ok(Ok(()))), page(&source)), (Ok(Ok(())), 9));
+        clock.advance(Duration::from_mins(2));
+        assert_eq!((permission(Ok(Err(()))), page(&source)), (Ok(Err(())), 1));
+        assert_eq!(permission(Err("down")), Err("down"));
+    });
+}
+
+#[tokio::test]
+async fn the_manual_api_has_the_same_rule() {
+    isolated(async {
+        let cache = Runtime::current().default_cache().clone();
+        let load = async |key: &str, options, answer: Answer| {
+            cache.get_or_insert_with(key, options, || async { answer }).await.unwrap().ok()
+        };
+        for (key, options, last) in
+            [("usual", CacheOptions::new(), Some(1)), ("all", CacheOptions::new().cache_inner_errors(), None)]
+        {
+            assert_eq!(load(key, options.clone(), Err(String::new())).await, None);
+            assert_eq!([load(key, options.clone(), Ok(1)).await, load(key, options, Ok(2)).await], [last; 2]);
+        }
+    })
+    .await;
+}
