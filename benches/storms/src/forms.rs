@@ -35,35 +35,37 @@ pub(crate) enum Form {
     MokaStale,
     /// Its load is cancelled with its caller, as that of moka is.
     Borrowed,
-    /// Its load outlives its caller.
+    /// The plain attribute with owned arguments, which behaves like `Borrowed`.
     Owned,
+    /// Its load outlives its caller.
+    Adopted,
     ErrorWithoutClone,
-    OwnedErrorWithoutClone,
+    AdoptedErrorWithoutClone,
     CachedErrors,
     Unhedged,
     BorrowedStale,
-    OwnedStale,
+    AdoptedStale,
     Bulk,
     /// Like `Borrowed`, in a cache with a second tier.
     Tier,
-    /// `AdoptedReadme` without `adopt` and `errors`.
+    /// `WholeReadme` without `adopt`, `soft_timeout` and `errors`.
     Readme,
-    OwnedReadme,
-    /// The function `page` of the README, with its attribute for outages.
     AdoptedReadme,
+    /// The function `page` of the README, with its attribute for outages.
+    WholeReadme,
     /// The function `user` of the HTTP guide.
     Guide,
 }
 
 impl Form {
     pub(crate) fn is_like_readme(self) -> bool {
-        matches!(self, Self::Readme | Self::OwnedReadme | Self::AdoptedReadme)
+        matches!(self, Self::Readme | Self::AdoptedReadme | Self::WholeReadme)
     }
 
     /// Whether it may return an expired value.
     pub(crate) fn serves_stale(self) -> bool {
         self.is_like_readme()
-            || matches!(self, Self::BorrowedStale | Self::OwnedStale | Self::Guide | Self::MokaStale)
+            || matches!(self, Self::BorrowedStale | Self::AdoptedStale | Self::Guide | Self::MokaStale)
     }
 }
 
@@ -107,17 +109,20 @@ impl Service {
             Form::MokaStale => self.moka_or_stale(caller, key).await,
             Form::Borrowed | Form::Tier => borrowed(source, caller, key).await.ok(),
             Form::Owned => owned(Arc::clone(source), caller, key).await.ok(),
+            Form::Adopted => adopted(Arc::clone(source), caller, key).await.ok(),
             Form::ErrorWithoutClone => without_clone(source, caller, key).await.ok(),
-            Form::OwnedErrorWithoutClone => owned_without_clone(Arc::clone(source), caller, key).await.ok(),
+            Form::AdoptedErrorWithoutClone => {
+                adopted_without_clone(Arc::clone(source), caller, key).await.ok()
+            }
             Form::CachedErrors => cached_errors(source, caller, key).await.ok(),
             Form::Unhedged => unhedged(source, caller, key).await.ok(),
             Form::BorrowedStale => borrowed_stale(source, caller, key).await.ok(),
-            Form::OwnedStale => owned_stale(Arc::clone(source), caller, key).await.ok(),
+            Form::AdoptedStale => adopted_stale(Arc::clone(source), caller, key).await.ok(),
             // Two keys, so that the call has two places to wait.
             Form::Bulk => bulk(source, caller, &[key, key + 1_000]).await.ok()?.remove(&key),
             Form::Readme => readme(source, caller, key).await.ok(),
-            Form::OwnedReadme => owned_readme(Arc::clone(source), caller, key).await.ok(),
-            Form::AdoptedReadme => adopted_readme(source, caller, key).await.ok(),
+            Form::AdoptedReadme => adopted_readme(Arc::clone(source), caller, key).await.ok(),
+            Form::WholeReadme => whole_readme(source, caller, key).await.ok(),
             Form::Guide => guide(source, caller, key).await.ok(),
         }
     }
@@ -162,13 +167,18 @@ async fn owned(source: Arc<Source>, caller: usize, key: u32) -> Answer {
     source.request(caller, key).await
 }
 
+#[cached(skip(source, caller), ttl = "1m", adopt = true)]
+async fn adopted(source: Arc<Source>, caller: usize, key: u32) -> Answer {
+    source.request(caller, key).await
+}
+
 #[cached(skip(source, caller), ttl = "1m")]
 async fn without_clone(source: &Source, caller: usize, key: u32) -> anyhow::Result<Value> {
     source.request(caller, key).await.map_err(anyhow::Error::msg)
 }
 
-#[cached(skip(source, caller), ttl = "1m")]
-async fn owned_without_clone(source: Arc<Source>, caller: usize, key: u32) -> anyhow::Result<Value> {
+#[cached(skip(source, caller), ttl = "1m", adopt = true)]
+async fn adopted_without_clone(source: Arc<Source>, caller: usize, key: u32) -> anyhow::Result<Value> {
     source.request(caller, key).await.map_err(anyhow::Error::msg)
 }
 
@@ -187,8 +197,8 @@ async fn borrowed_stale(source: &Source, caller: usize, key: u32) -> Answer {
     source.request(caller, key).await
 }
 
-#[cached(skip(source, caller), ttl = "1m", stale_on_error = "1d")]
-async fn owned_stale(source: Arc<Source>, caller: usize, key: u32) -> Answer {
+#[cached(skip(source, caller), ttl = "1m", stale_on_error = "1d", adopt = true)]
+async fn adopted_stale(source: Arc<Source>, caller: usize, key: u32) -> Answer {
     source.request(caller, key).await
 }
 
@@ -203,8 +213,8 @@ async fn readme(source: &Source, caller: usize, key: u32) -> Answer {
     source.request(caller, key).await
 }
 
-#[cached(skip(source, caller), ttl = "1m", stale_on_error = "1h", retry_after = "1m")]
-async fn owned_readme(source: Arc<Source>, caller: usize, key: u32) -> Answer {
+#[cached(skip(source, caller), ttl = "1m", stale_on_error = "1h", retry_after = "1m", adopt = true)]
+async fn adopted_readme(source: Arc<Source>, caller: usize, key: u32) -> Answer {
     source.request(caller, key).await
 }
 
@@ -213,10 +223,11 @@ async fn owned_readme(source: Arc<Source>, caller: usize, key: u32) -> Answer {
     ttl = "1m",
     stale_on_error = "1h",
     retry_after = "1m",
+    soft_timeout = "1s",
     adopt = "clone",
     errors = "1s"
 )]
-async fn adopted_readme(source: &Arc<Source>, caller: usize, key: u32) -> Answer {
+async fn whole_readme(source: &Arc<Source>, caller: usize, key: u32) -> Answer {
     source.request(caller, key).await
 }
 

@@ -10,7 +10,7 @@
 //! `benches/results.md` shows.
 //!
 //! Without arguments the program prints those rows, and `--write` puts them into that page. Other arguments
-//! print the cells whose names contain all of them, such as `Hangs Owned warm`, `recovery Probed` or
+//! print the cells whose names contain all of them, such as `Hangs Adopted warm`, `recovery Probed` or
 //! `many Guide`.
 
 mod callers;
@@ -52,7 +52,7 @@ fn print_cells(words: &[String]) -> anyhow::Result<()> {
     let mut verdicts = one_key::judge(|cell| is_wanted(&cell.to_string()));
     verdicts.extend(recovery::judge(|cell| is_wanted(&cell.to_string())));
     verdicts.extend(many_keys::judge(|cell| is_wanted(&cell.to_string())));
-    anyhow::ensure!(!verdicts.is_empty(), "no cell has all of {words:?} in its name; try `Hangs Owned`");
+    anyhow::ensure!(!verdicts.is_empty(), "no cell has all of {words:?} in its name; try `Hangs Adopted`");
     for verdict in verdicts {
         println!("{verdict}");
     }

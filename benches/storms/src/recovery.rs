@@ -26,13 +26,13 @@ const CLIENT_TIMEOUTS: [Duration; 3] = [Duration::from_secs(2), PRINTED_TIMEOUT,
 
 const FORMS: [Form; 8] = [
     Form::Borrowed,
-    Form::Owned,
+    Form::Adopted,
     Form::CachedErrors,
     Form::ErrorWithoutClone,
-    Form::OwnedErrorWithoutClone,
+    Form::AdoptedErrorWithoutClone,
     Form::Readme,
-    Form::OwnedReadme,
     Form::AdoptedReadme,
+    Form::WholeReadme,
 ];
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -197,8 +197,12 @@ fn gets_fresh_again(cell: Cell, ours: &Outcome) -> bool {
     // A price: a cancelled load cannot tell a hang from a source that has become slower than its deadline.
     let stays_slower = cell.conditions.weather == Weather::Takes(SLOW) && !has_outage;
     let seems_to_hang = stays_slower && cell.crowd == Crowd::Hasty && cell.form == Form::Readme;
+    // A price: a caller does not wait beyond its soft timeout, even if the source is healthy and merely slow.
+    let is_slow =
+        matches!(cell.conditions.weather, Weather::Takes(SLOW) | Weather::SlowKey(SLOW)) && !has_outage;
+    let does_not_wait = is_slow && cell.form == Form::WholeReadme;
     let back_off = if has_outage && cell.form.serves_stale() { RETRY_AFTER } else { Duration::ZERO };
-    seems_to_hang || ours.last_expired <= last_failed_request(cell) + back_off
+    seems_to_hang || does_not_wait || ours.last_expired <= last_failed_request(cell) + back_off
 }
 
 fn stops_failing(cell: Cell, ours: &Outcome) -> bool {

@@ -21,20 +21,21 @@ const ONE_KEY: [(&str, Storm, Crowd, Form); 9] = [
     ("the first load is on a dead connection", Storm::DeadConnection, Crowd::Burst, Form::Borrowed),
     ("all loads of the first 12 s hang", Storm::Hangs, Crowd::Burst, Form::Borrowed),
     ("a source of 5 s; callers give up after 3 s", Storm::Slow, GIVE_UP, Form::Borrowed),
-    ("the same with owned arguments", Storm::Slow, GIVE_UP, Form::Owned),
-    ("the same with borrowed arguments and `stale_on_error`", Storm::Slow, GIVE_UP, Form::BorrowedStale),
+    ("the same with `adopt = true`", Storm::Slow, GIVE_UP, Form::Adopted),
+    ("the same with `stale_on_error` instead", Storm::Slow, GIVE_UP, Form::BorrowedStale),
     ("a source of 40 s", Storm::VerySlow, Crowd::Burst, Form::Borrowed),
     ("a source that fails after 5 s", Storm::FailsSlowly, Crowd::Burst, Form::Borrowed),
     ("the same with an `anyhow` error", Storm::FailsSlowly, Crowd::Burst, Form::ErrorWithoutClone),
 ];
 
-const MANY_KEYS: [(&str, Situation, Form); 6] = [
+const MANY_KEYS: [(&str, Situation, Form); 7] = [
     ("the source pauses for 10 s", PAUSE, Form::Owned),
     ("it is ten times slower for a minute", SLOWER, Form::Owned),
     ("the same with the function of the HTTP guide", SLOWER, Form::Guide),
     ("it hangs for a minute; the function of the HTTP guide", HANG, Form::Guide),
-    ("the same with the function of the README", HANG, Form::AdoptedReadme),
+    ("the same with the function of the README", HANG, Form::WholeReadme),
     ("for three minutes, 3 % of the requests take 30 s, and time out only then", SLOW_TAIL, Form::Owned),
+    ("the same with `adopt = true`", SLOW_TAIL, Form::Adopted),
 ];
 
 /// The tables in the order of the page, in Markdown.

@@ -14,8 +14,15 @@ const SMALL_POOL: Server = Server::Pool(4);
 const DEADLINE: Patience = Patience::until(Duration::from_secs(2));
 const RETRIES: Patience = Patience { retries: 2, ..DEADLINE };
 
-pub(crate) const FORMS: [Form; 6] =
-    [Form::Borrowed, Form::Owned, Form::ErrorWithoutClone, Form::Readme, Form::AdoptedReadme, Form::Guide];
+pub(crate) const FORMS: [Form; 7] = [
+    Form::Borrowed,
+    Form::Owned,
+    Form::Adopted,
+    Form::ErrorWithoutClone,
+    Form::Readme,
+    Form::WholeReadme,
+    Form::Guide,
+];
 
 /// What the cache holds when the weather begins.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

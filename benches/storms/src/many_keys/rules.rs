@@ -34,7 +34,7 @@ pub(crate) fn judge(is_wanted: impl Fn(&Cell) -> bool) -> Vec<Verdict> {
 fn rules(cell: Cell, ours: &Outcome, moka: &Outcome, no_cache: &Outcome) -> Vec<(&'static str, bool)> {
     let timeout = cell.situation.conditions.timeout;
     // A price: without a short timeout, loads that outlive their callers use up the pool.
-    let piles_up = cell.form == Form::Owned && timeout > PRINTED_TIMEOUT;
+    let piles_up = cell.form == Form::Adopted && timeout > PRINTED_TIMEOUT;
     let mut rules = vec![
         ("no task is left", ours.tasks_left == 0),
         ("only a pile-up is reported", ours.reports_pile_up == piles_up),
@@ -48,7 +48,12 @@ fn rules(cell: Cell, ours: &Outcome, moka: &Outcome, no_cache: &Outcome) -> Vec<
     if cell.form == Form::ErrorWithoutClone {
         return rules;
     }
+    let is_plain = matches!(cell.form, Form::Borrowed | Form::Owned);
     rules.extend([
+        (
+            "the plain attribute fails at most 1.1 times as often as moka",
+            !is_plain || 10 * ours.failed <= 11 * moka.failed,
+        ),
         ("fails no more than moka", is_about(ours.failed, moka.failed)),
         ("asks no more than moka", is_about(ours.requests.count(), moka.requests.count())),
         ("recovers as soon as moka", ours.recovery <= moka.recovery + Duration::from_secs(15)),
@@ -64,7 +69,8 @@ fn is_patient(cell: Cell) -> bool {
 }
 
 fn uses_each_stale_value(cell: Cell, ours: &Outcome) -> bool {
-    let applies = cell.form == Form::Guide || (cell.form.is_like_readme() && is_patient(cell));
+    let applies = matches!(cell.form, Form::Guide | Form::WholeReadme)
+        || (cell.form.is_like_readme() && is_patient(cell));
     !applies || ours.failed_with_stale_value == 0
 }
 

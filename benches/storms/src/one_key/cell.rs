@@ -91,11 +91,11 @@ impl Crowd {
 
 const FORMS: [Form; 8] = [
     Form::Borrowed,
-    Form::Owned,
+    Form::Adopted,
     Form::ErrorWithoutClone,
     Form::Unhedged,
     Form::BorrowedStale,
-    Form::OwnedStale,
+    Form::AdoptedStale,
     Form::Bulk,
     Form::Tier,
 ];

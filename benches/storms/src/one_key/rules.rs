@@ -100,7 +100,7 @@ fn gives_up(cell: Cell) -> bool {
 
 /// Whether loads go on after their callers have left.
 fn outlives_callers(cell: Cell) -> bool {
-    matches!(cell.form, Form::Owned | Form::OwnedStale)
+    matches!(cell.form, Form::Adopted | Form::AdoptedStale)
         && (gives_up(cell) || cell.crowd == Crowd::Disconnects)
 }
 
@@ -109,7 +109,7 @@ fn asks_again(cell: Cell) -> bool {
     cell.storm == Storm::FailsSlowly
         && cell.is_warm
         && matches!(cell.crowd, Crowd::Burst | Crowd::Stream)
-        && matches!(cell.form, Form::Borrowed | Form::Owned | Form::Bulk | Form::Tier)
+        && matches!(cell.form, Form::Borrowed | Form::Adopted | Form::Bulk | Form::Tier)
 }
 
 /// Whether each caller needs an error of its own.
