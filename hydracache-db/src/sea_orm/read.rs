@@ -30,9 +30,9 @@ where
     ///
     /// # Cancel safety
     ///
-    /// On a `DatabaseConnection`, a load with `adopt` continues when the caller is dropped, unless all connections of
-    /// the pool are in use and no other caller waits for it. In a transaction, it is cancelled, and its
-    /// result is not cached.
+    /// On a `DatabaseConnection`, a load with `adopt` continues when the caller is dropped, unless all
+    /// connections of the pool are in use and no other caller waits for it. In a transaction, it is
+    /// cancelled, and its result is not cached.
     #[track_caller]
     pub fn one<'c, D: SeaOrmSource<'c>>(
         self,

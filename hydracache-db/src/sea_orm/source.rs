@@ -10,8 +10,8 @@ use crate::transaction::DbTransaction;
 /// Something on which a cached query can run: a `DatabaseConnection`, which is a pool, a reference to a
 /// `DatabaseTransaction`, or a mutable reference to a [`DbTransaction`].
 ///
-/// On a connection, a load with `adopt` continues when the caller is dropped. Inside a transaction, the read bypasses
-/// the cache, unless [`cached_in_transaction`](super::CachedSelect::cached_in_transaction) is set.
+/// On a connection, a load with `adopt` continues when the caller is dropped. Inside a transaction, the read
+/// bypasses the cache, unless [`cached_in_transaction`](super::CachedSelect::cached_in_transaction) is set.
 #[diagnostic::on_unimplemented(
     message = "cannot run a cached query on `{Self}`",
     label = "not a connection or transaction of SeaORM",

@@ -17,8 +17,8 @@ use crate::query::{CacheRead, DbMany, DbQuery, TransactionState, existing};
 
 /// Cached reads with queries of sqlx.
 ///
-/// - On a pool, the load takes a connection only on a miss. With `adopt`, it continues when the caller is dropped. If it
-///   has no connection yet, it continues only as long as other callers wait for it.
+/// - On a pool, the load takes a connection only on a miss. With `adopt`, it continues when the caller is
+///   dropped. If it has no connection yet, it continues only as long as other callers wait for it.
 /// - On a connection, the load is cancelled with the caller, who never waits for another caller's load.
 /// - Inside a transaction, the read bypasses the cache, unless
 ///   [`cached_in_transaction`](DbQuery::cached_in_transaction) is set. Start transactions with the methods of

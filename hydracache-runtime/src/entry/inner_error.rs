@@ -3,7 +3,6 @@
 use std::any::type_name;
 
 use super::content::AnyValue;
-use super::encoding::{CacheCodec as _, PostcardCodec};
 use super::value::Format;
 
 /// Whether the outermost `Result` in a value is an error. `None` if the code does not know that type, as
@@ -46,8 +45,9 @@ impl Format {
     /// Reads the variants from the start of the value's postcard, which has one byte for each wrapper. `None`
     /// without serde.
     fn error_in_bytes(&self, value: &AnyValue) -> Option<InnerError> {
-        let mut bytes = Vec::new();
-        PostcardCodec.encode(self.info.serializable(value, "examined").ok()?, &mut bytes).ok()?;
+        let mut bytes = vec![0; wrappers(self.type_name()).count()];
+        // This fails as soon as the buffer is full. The rest may be large, or have no form in postcard.
+        _ = postcard::to_slice(self.info.serializable(value, "examined").ok()?, &mut bytes);
         for (at, wrapper) in wrappers(self.type_name()).enumerate() {
             match (wrapper, bytes.get(at)?) {
                 (Wrapper::Option, 0) => break,

@@ -8,8 +8,16 @@ use crate::base::sync::{Arc, PlainMutex};
 pub(crate) struct ShortLives {
     /// The loads whose time to live an inherited deadline has cut short.
     pub(crate) cut_ttls: AtomicU64,
-    /// Whether another cache that a load has read was dropped since.
-    pub(crate) watched_cache: PlainMutex<Option<Arc<AtomicBool>>>,
+    pub(crate) watched_cache: PlainMutex<WatchedCache>,
     /// How many of the watched caches were dropped.
     pub(crate) dropped_caches: AtomicU64,
+}
+
+/// Another cache that a load has read.
+#[derive(Debug, Default)]
+pub(crate) struct WatchedCache {
+    /// Whether it was dropped since.
+    pub(crate) is_dropped: Option<Arc<AtomicBool>>,
+    /// The loads since a watched cache was last dropped.
+    pub(crate) loads: u64,
 }

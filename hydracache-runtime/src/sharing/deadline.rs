@@ -1,7 +1,7 @@
 //! The deadline that a value has inherited, on its way to another process.
 //!
-//! It follows the terms of the value, which are words of eight bytes. It has seven, so a release that does not
-//! know it still reads the same words.
+//! It follows the terms of the value, which are words of eight bytes. It has seven, so a release that does
+//! not know it still reads the same words.
 
 use std::time::Duration;
 

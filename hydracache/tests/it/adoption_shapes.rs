@@ -1,4 +1,5 @@
-//! After a call is cancelled, a load with `adopt` continues if it owns its data. Otherwise a waiter leads a new load.
+//! After a call is cancelled, a load with `adopt` continues if it owns its data. Otherwise a waiter leads a
+//! new load.
 
 use std::cell::Cell;
 use std::future::Future;

@@ -230,3 +230,19 @@ async fn a_ttl_that_the_tier_does_not_cut_is_no_problem() {
     let problems = format!("{:?}", runtime.problems());
     assert!(!problems.contains("tier_max_ttl"), "{problems}");
 }
+
+#[test]
+fn a_none_expires_although_the_closure_sets_no_limit() {
+    #[hydracache::cached(ttl = |seconds| seconds.map_or(Duration::MAX, Duration::from_secs))]
+    fn lifetime() -> Option<u64> {
+        None
+    }
+
+    let clock = hydracache::testing::ManualClock::new();
+    let cache = hydracache::HydraCache::local().clock(clock.clone()).build();
+    crate::support::runtime_over(cache).sync_scope(|| {
+        assert_eq!((lifetime(), lifetime::peek()), (None, Some(None)));
+        clock.advance(Duration::from_secs(31));
+        assert_eq!(lifetime::peek(), None);
+    });
+}

@@ -136,3 +136,19 @@ async fn the_manual_api_has_the_same_rule() {
     })
     .await;
 }
+
+#[tokio::test]
+async fn an_ok_that_postcard_cannot_encode_is_stored() {
+    #[derive(Clone, serde::Serialize, serde::Deserialize)]
+    struct Flat {
+        #[serde(flatten)]
+        rest: std::collections::BTreeMap<String, u8>,
+    }
+
+    let cache = hydracache::HydraCache::local().build();
+    for _ in 0..2 {
+        let load = || async { Ok::<_, String>(Flat { rest: [("a".to_owned(), 1)].into() }) };
+        cache.get_or_insert_with("flat", hydracache::CacheOptions::new(), load).await.unwrap().unwrap();
+    }
+    assert_eq!(cache.stats().loads, 1);
+}

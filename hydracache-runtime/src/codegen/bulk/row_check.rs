@@ -132,7 +132,8 @@ fn repeats_a_key<K: BulkArgument>(rows: usize, key_at: KeyAt<'_, K>) -> bool {
 /// cache, it gets the rows in the order of its keys, and none that the body has prefetched. A row whose key
 /// differs from one of them only in case or trailing spaces comes last.
 ///
-/// The result is `None` if the caller gets the rows as they are, because another row may answer a missing key.
+/// The result is `None` if the caller gets the rows as they are, because another row may answer a missing
+/// key.
 fn places_of_rows<K: BulkArgument>(
     positions: &HashMap<K, usize>,
     is_for_one_key: bool,

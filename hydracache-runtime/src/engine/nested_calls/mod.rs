@@ -67,8 +67,8 @@ impl Dependent for Engine {
 }
 
 impl Drop for Engine {
-    /// Invalidates the entries of other caches that were made of this one. Later invalidations could no longer
-    /// reach them.
+    /// Invalidates the entries of other caches that were made of this one. Later invalidations could no
+    /// longer reach them.
     fn drop(&mut self) {
         // A model that has failed must take no more locks.
         if cfg!(hydracache_shuttle) && std::thread::panicking() {

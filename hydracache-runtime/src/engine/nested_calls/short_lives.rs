@@ -47,9 +47,12 @@ impl Claim {
         let counters = self.counters_or_direct();
         let drops = {
             let mut watched = counters.short_lives.watched_cache.lock();
-            let is_dropped = watched.as_ref().is_some_and(|flag| flag.load(Relaxed));
-            if is_dropped || watched.is_none() {
-                *watched = Some(Arc::clone(youngest.is_closed()));
+            let is_dropped = watched.is_dropped.as_ref().is_some_and(|flag| flag.load(Relaxed));
+            watched.loads = if is_dropped { 0 } else { watched.loads + 1 };
+            // The watched cache may live for ever, so the watch moves on. It does so ever more rarely,
+            // because a request may last for many loads.
+            if is_dropped || watched.loads.is_power_of_two() {
+                watched.is_dropped = Some(Arc::clone(youngest.is_closed()));
             }
             if !is_dropped {
                 return;

@@ -55,8 +55,12 @@ pub(crate) fn has_name(name: &str) -> bool {
     std::iter::successors(NAMES.get(), |known| known.next.get()).any(|known| known.text == name)
 }
 
-/// The first segment of a tag, or its first word if it has only one segment: `member` for `member-7`.
+/// The first segment of a tag. With only one segment, the text before its id: `member-` for `member-7`.
 pub(crate) fn name_of(tag: &str) -> &str {
-    let end = tag.find(':').or_else(|| tag.find(|letter: char| !letter.is_alphabetic()));
-    &tag[..end.unwrap_or(tag.len())]
+    if let Some((first, _)) = tag.split_once(':') {
+        return first;
+    }
+    let after_word = tag.trim_start_matches(char::is_alphabetic);
+    let id = after_word.trim_start_matches(|letter: char| !letter.is_alphanumeric());
+    &tag[..tag.len() - id.len()]
 }

@@ -60,8 +60,8 @@ impl Hasher for Spelling {
 pub struct Spellings(OnceLock<HashSet<u64>>);
 
 impl Spellings {
-    /// Whether `key` differs from one of the `returned` keys at most in case or trailing spaces. Those are read
-    /// only once, and only for a key with text. So each call must pass the same ones.
+    /// Whether `key` differs from one of the `returned` keys at most in case or trailing spaces. Those are
+    /// read only once, and only for a key with text. So each call must pass the same ones.
     pub fn resemble<'k, K: Hash + 'k>(&self, key: &K, returned: impl Iterator<Item = &'k K>) -> bool {
         let key = Spelling::of(key);
         let all = || returned.map(|key| Spelling::of(key).finish()).collect();
