@@ -28,6 +28,7 @@ const SEPARATOR: &str = "%3A%3A";
 /// The types that keys of this process have had. The lists only grow, so that a call takes no lock.
 static SEEN: [OnceBox<Seen>; 31] = [const { OnceBox::new() }; 31];
 
+#[allow(clippy::inline_always, reason = "a hit writes these into its compact key")]
 impl KeyBuf {
     /// Appends the name of the type with this id as a segment.
     #[inline(always)]

@@ -123,7 +123,8 @@ fn a_finding_without_a_colon_spares_other_tags() {
     fn settings() {}
 
     isolated_sync(|| {
-        (member(Id(7)), settings());
+        member(Id(7));
+        settings();
         Runtime::current().default_cache().invalidate_tag("unspaced-007").fire();
         assert_eq!((member::peek(Id(7)), settings::peek()), (None, Some(())));
     });
