@@ -108,6 +108,9 @@ async fn the_value_of_such_a_write_is_stored() {
         1
     }
 
+    // A write stores values only for a function that has loaded one.
+    stock();
+    stock::invalidate().fire();
     let (mut conn, gate) = connect().await;
     put(&mut conn, &gate).await;
     assert_eq!(stock::peek(), Some(1));

@@ -75,6 +75,8 @@ async fn a_value_that_is_rolled_back_is_not_stored() {
 
 #[hydracache::test]
 async fn outside_a_transaction_the_value_is_stored() {
+    // A write stores values only for a function that has loaded one.
+    stock();
     let mut conn = connect().await;
     conn.restock().await;
     assert_eq!(stock::peek(), Some(1));
@@ -102,6 +104,7 @@ async fn a_type_of_the_program_is_not_asked() {
         }
     }
 
+    stock();
     Lazy(None).restock().await;
     assert_eq!(stock::peek(), Some(1));
 }

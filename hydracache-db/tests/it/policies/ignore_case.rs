@@ -70,3 +70,25 @@ async fn prepared_reads_have_the_tags_of_all_case_variants() {
         assert_eq!(prepared.load_id(read.to_owned(), || table.row()).await.unwrap().read, 2);
     }
 }
+
+#[tokio::test]
+async fn without_the_option_an_id_is_not_absent_because_another_spelling_has_got_its_row() {
+    #[derive(Debug, Clone, Serialize, Deserialize, HydraCacheEntity)]
+    #[hydracache(entity = "guest")]
+    struct Guest(#[hydracache(id)] String);
+
+    let db = DbCache::new(HydraCache::local().build(), "db");
+    let row = || Guest("Ada".to_owned());
+    let all = db.for_entities::<Guest>(["ada", "Ada", "eve"].map(str::to_owned));
+    all.load_many(|_| std::future::ready(Ok::<_, io::Error>(vec![row()]))).await.unwrap();
+
+    for (name, is_asked_again) in [("ada", true), ("eve", false)] {
+        let mut is_asked = false;
+        let load = |_| {
+            is_asked = true;
+            std::future::ready(Ok::<_, io::Error>(Vec::new()))
+        };
+        db.for_entities::<Guest>([name.to_owned()]).load_many(load).await.unwrap();
+        assert_eq!(is_asked, is_asked_again, "{name}");
+    }
+}

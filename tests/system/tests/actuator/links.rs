@@ -140,6 +140,8 @@ writes! {
 /// The reads whose entries a write invalidates or stores.
 fn affected_by(write: fn(u8)) -> BTreeSet<&'static str> {
     Shelf::new(100).runtime.sync_scope(|| {
+        // A write stores values only for a function that has loaded one.
+        planet(2);
         write(1);
         let mut affected = BTreeSet::new();
         for (name, call, is_cached) in reads() {
