@@ -5,7 +5,7 @@ use std::hash::Hash;
 use std::pin::{Pin, pin};
 use std::task::{Context, Poll};
 
-use super::batcher::{Batch, Group, Handover, Member, Outcome};
+use super::batcher::{Batch, Group, Handover, Member, Outcome, keys_of};
 use super::share::Rows;
 use super::{Address, Caller, Next, Reason, Wait, alone};
 use crate::base::sync::{Arc, Ordering};
@@ -206,7 +206,7 @@ fn take<K: Eq + Hash + Clone, V: Clone>(
     if rows.are_private || own.has_read() {
         return Next::Alone;
     }
-    let Some(found) = rows.of(own) else { return Next::Alone };
+    let Some(found) = rows.of(keys_of(own)) else { return Next::Alone };
     if let Some(own) = &own.claim
         && let Some(runner) = runner
     {
