@@ -67,7 +67,7 @@ impl Save for Note {
     }
 }
 
-#[cached]
+#[cached(tags = ["all"])]
 fn status() -> String {
     String::new()
 }
