@@ -4,9 +4,9 @@ use hydracache_runtime::db_support::queue;
 
 /// Waits for a connection in a loader. If all callers of the load give up meanwhile, it is cancelled.
 ///
-/// A load that runs its query continues without callers, because its result is cached. But a load that still
-/// waits for a connection would only delay the loads behind it: after a burst of callers with a short
-/// timeout, the pool would be busy with results that nobody needs.
+/// With `adopt`, a load that runs its query continues without callers, because its result is cached. But a
+/// load that still waits for a connection would only delay the loads behind it: after a burst of callers with
+/// a short timeout, the pool would be busy with results that nobody needs.
 ///
 /// Use it in the closures of [`DbQuery::load`](crate::DbQuery::load) and similar methods. Reads that take a
 /// pool do it themselves. Outside a loader, it only awaits the future.

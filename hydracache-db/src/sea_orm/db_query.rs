@@ -9,8 +9,8 @@ use crate::query::DbQuery;
 /// Cached reads with any async code, for reads that are not a single query of SeaORM. For single queries, use
 /// [`SeaOrmSelect`](super::SeaOrmSelect).
 ///
-/// The closure runs only on a miss. Its future must own its data, because the load continues when the caller
-/// is dropped. So clone the `DatabaseConnection` into it, which is cheap. Await queries with
+/// The closure runs only on a miss. Its future must own its data, because a refresh or `adopt` moves it to
+/// the background. So clone the `DatabaseConnection` into it, which is cheap. Await queries with
 /// [`queue_for_query`](super::queue_for_query), so that abandoned loads do not keep a busy pool busy.
 ///
 /// ```

@@ -23,7 +23,8 @@ const WAIT_TIMEOUT: Duration = Duration::from_secs(1);
 const MOST_POLLS: u32 = 12;
 
 async fn call(world: &Arc<World>) -> Row {
-    let (options, refresh) = (CacheOptions::new(), RefreshOptions::new().wait_timeout(WAIT_TIMEOUT));
+    let options = CacheOptions::new().adopt();
+    let refresh = RefreshOptions::new().wait_timeout(WAIT_TIMEOUT);
     let read = world.slow_read();
     let load = || async { Ok::<_, Infallible>(read.await) };
     world.cache.get_or_load_with_refresh(world.key(), options, refresh, load).await.unwrap()

@@ -66,6 +66,8 @@ fn a_page_outlasts_the_lease_of_its_user() {
         page(&pages, user(users.clone())).await;
         assert!(pages.contains_key("page").await);
         lease.set(false);
+        // Dropping that cache would invalidate the page too.
+        std::mem::forget(users);
         pages
     });
 }
