@@ -13,7 +13,7 @@ use super::placeholder::Placeholder;
 
 /// Selected for a list: its method takes `self`, and so precedes those of other placeholders.
 pub trait OfList: Sized {
-    /// See [`List::Element`].
+    /// The type of the elements.
     type Element;
 
     /// Compiles only for bytes, which `format!` cannot write.
