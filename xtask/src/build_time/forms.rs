@@ -34,13 +34,15 @@ pub(super) const PEER: Form = Form {
     )
 };
 
-const CACHED: &str = r#"#[hydracache::cached(key = "row@:{id}", tags = ["rows@", "row@:{id}"], ttl = "5m")]"#;
+const CACHED: &str =
+    r#"#[hydracache::cached(key = "row@:{id}", tags = ["rows@", "row@:{id}"], ttl = "5m", skip(db))]"#;
 
 const WITH_WINDOWS: &str = r#"#[hydracache::cached(
-    key = "row@:{id}", tags = ["rows@", "row@:{id}"], ttl = "5m", refresh_ahead = "1m", stale_on_error = "1h"
+    key = "row@:{id}", tags = ["rows@", "row@:{id}"], ttl = "5m", refresh_ahead = "1m", stale_on_error = "1h",
+    skip(db)
 )]"#;
 
-const IN_BULK: &str = r#"#[hydracache::cached(bulk = ids, by = |row| row.id, key = "row@:{ids}", tags = ["rows@"], ttl = "5m")]"#;
+const IN_BULK: &str = r#"#[hydracache::cached(bulk = ids, by = |row| row.id, key = "row@:{ids}", tags = ["rows@"], ttl = "5m", skip(db))]"#;
 
 const MANUAL: &str = r#"db.queries.cache().get_or_load(
     format!("row@:{id}"), hydracache::CacheOptions::new().tag("rows@"), || get_@(db.clone(), id)
