@@ -87,7 +87,10 @@ pub(crate) fn runtime_with_named(
         ["misses", "audited", "alone", "watched", "strings", "shared", "s3_fifo", "node", "recursion"];
     names.into_iter().fold(Runtime::builder().cache(cache), |runtime, name| {
         let given = given.iter().find(|(known, _)| *known == name);
-        runtime.named(name, given.map_or_else(|| HydraCache::local().build(), |(_, cache)| cache.clone()))
+        runtime.named(
+            name,
+            given.map_or_else(|| HydraCache::local().standalone().build(), |(_, cache)| cache.clone()),
+        )
     })
 }
 

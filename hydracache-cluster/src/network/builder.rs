@@ -27,6 +27,7 @@ use super::log_bus::Subscriptions;
 use super::peer_loads::{ASKED, Answering, PeerLoads};
 use super::protocol::Protocol;
 use super::routes::{Node, routes};
+use super::seeds::may_hide_nodes;
 use super::server;
 use super::shared::{Shared, StaleAnswers};
 use super::state_log::Refusals;
@@ -58,7 +59,7 @@ pub struct HydraClusterBuilder {
     listen: String,
     advertise: Option<String>,
     seeds: Vec<String>,
-    founders: usize,
+    founders: Option<usize>,
     voters: usize,
     may_vote: bool,
     is_client: bool,
@@ -100,7 +101,7 @@ impl HydraCluster {
             listen: "127.0.0.1:7400".to_owned(),
             advertise: None,
             seeds: Vec::new(),
-            founders: 1,
+            founders: None,
             voters: 3,
             may_vote: true,
             is_client: false,
@@ -179,11 +180,11 @@ impl HydraClusterBuilder {
     /// Sets how many nodes must have found each other before they found a new cluster (default 1, besides all
     /// [seeds](Self::seeds)).
     ///
-    /// Set it to more than half of the nodes if a seed is a name for several, such as a headless service.
-    /// Otherwise a node that has lost its log could found a second cluster before the others have an address.
-    /// A seed behind a NAT or a load balancer needs at least 2.
+    /// It is required if a seed is a name other than `localhost`, unless the node has no vote. Set it to more
+    /// than half of the nodes. Otherwise a node that has lost its log could found a second cluster while the
+    /// name lacks the addresses of the others. A seed behind a NAT or a load balancer needs at least 2.
     pub fn founders(mut self, nodes: usize) -> Self {
-        self.founders = nodes;
+        self.founders = Some(nodes);
         self
     }
 
@@ -322,8 +323,9 @@ impl HydraClusterBuilder {
     ) -> Result<Arc<HydraCluster>, Error> {
         let listener = TcpListener::from_std(listener).map_err(no_thread)?;
         let forgets_log = matches!(self.log, Log::InMemory);
+        let founders = self.founders.unwrap_or(1);
         let has_fixed_seeds =
-            self.founders == 1 && self.seeds.iter().all(|seed| seed.parse::<SocketAddr>().is_ok());
+            founders == 1 && self.seeds.iter().all(|seed| seed.parse::<SocketAddr>().is_ok());
         let store: Box<dyn LogStore> = match self.log {
             Log::InMemory => Box::new(InMemoryLogStore::default()),
             #[cfg(feature = "redb")]
@@ -372,7 +374,7 @@ impl HydraClusterBuilder {
             links: Links::new(own, client.clone(), runtime.clone(), directory.subscribe()),
             directory: directory.subscribe(),
             admission: Admission::new(self.voters),
-            founders: self.founders,
+            founders,
             found_after: if has_fixed_seeds || self.founds_alone { Duration::ZERO } else { FOUND_AFTER },
             backlog: Backlog::new(inputs.waker()),
         };
@@ -383,7 +385,7 @@ impl HydraClusterBuilder {
             member,
             seeds: self.seeds.clone(),
             needs_seeds: !self.founds_alone,
-            founders: self.founders,
+            founders,
         };
         let found = directory.subscribe();
         gossip::start(participant, client.clone(), inbox, shared.said.subscribe(), directory).await?;
@@ -421,6 +423,13 @@ impl HydraClusterBuilder {
         if self.is_client && (self.founds_alone || !matches!(self.log, Log::InMemory)) {
             let cure = "remove `log_file`, `log_store` and `raft_single_node`";
             problems.push(format!("a `client` keeps no log; {cure}"));
+        }
+        let needs_founders = self.may_vote && !self.founds_alone && self.founders.is_none();
+        if needs_founders && let Some(name) = self.seeds.iter().find(|seed| may_hide_nodes(seed)) {
+            problems.push(format!(
+                "the seed `{name}` is a name, so the node could found a second cluster while that name lacks the \
+                 addresses of the others; set `founders` to more than half of the nodes"
+            ));
         }
         if !matches!(self.voters, 1 | 3 | 5) {
             problems.push(format!("`voters` is {}, but must be 1, 3 or 5", self.voters));
@@ -496,4 +505,27 @@ async fn resolve(name: &str, problems: &mut Vec<String>) -> Option<SocketAddr> {
         Err(error) => problems.push(format!("`advertise` is `{name}`, which is not `host:port`: {error}")),
     }
     None
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_node_that_may_found_a_cluster_needs_founders_if_a_seed_is_a_name() {
+        let node = |seed: &str| HydraCluster::builder("orders").node_id("a").seed("127.0.0.1:1").seed(seed);
+        let problems = node("nodes:7400").problems();
+        assert!(matches!(&problems[..], [one] if one.contains("`nodes:7400`") && one.contains("`founders`")));
+        for accepted in [
+            node("nodes:7400").founders(2),
+            node("nodes:7400").founders(1),
+            node("nodes:7400").client(),
+            node("nodes:7400").without_vote(),
+            node("nodes:7400").raft_single_node(1),
+            node("localhost:7400"),
+            node("[::1]:7400"),
+        ] {
+            assert_eq!(accepted.problems(), [""; 0]);
+        }
+    }
 }

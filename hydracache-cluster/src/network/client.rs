@@ -74,6 +74,17 @@ impl fmt::Display for Failure {
     }
 }
 
+/// Who answers at an address.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Knocked {
+    /// A node of this cluster.
+    Node,
+    /// A node with another token.
+    TokenRefused,
+    /// Nobody, or something else than a node of this cluster.
+    NoNode,
+}
+
 /// A client that keeps connections open. Clones share them.
 #[derive(Debug, Clone)]
 pub(super) struct HttpClient {
@@ -125,16 +136,17 @@ impl HttpClient {
         self.send(to, path, headers, body, limit).await
     }
 
-    /// Whether a node of this cluster answers at an address. Closes the connection, so that the next request
-    /// to a service may reach another node.
-    pub(super) async fn knock(&self, to: SocketAddr) -> bool {
+    /// Finds out who answers at an address. Closes the connection, so that the next request to a service may
+    /// reach another node.
+    pub(super) async fn knock(&self, to: SocketAddr) -> Knocked {
         let headers = HeaderMap::from_iter([(CONNECTION, HeaderValue::from_static("close"))]);
-        // Each release refuses an empty body like this, after it has checked the token and the name of the
-        // cluster.
-        matches!(
-            self.send(to, GOSSIP, headers, Bytes::new(), 2 * CONNECT).await,
-            Err(Failure::Refused(StatusCode::BAD_REQUEST, _))
-        )
+        match self.send(to, GOSSIP, headers, Bytes::new(), 2 * CONNECT).await {
+            // Each release refuses an empty body like this, after it has checked the token and the name of
+            // the cluster.
+            Err(Failure::Refused(StatusCode::BAD_REQUEST, _)) => Knocked::Node,
+            Err(Failure::Refused(StatusCode::UNAUTHORIZED, _)) => Knocked::TokenRefused,
+            _ => Knocked::NoNode,
+        }
     }
 
     async fn send(

@@ -21,7 +21,7 @@ use super::log_bus::LogBus;
 use super::peer_loads::{Answering, PeerLoads};
 use super::shared::Shared;
 use super::status::NodeStatus;
-use super::{clock, diagnosis};
+use super::{clock, diagnosis, seeds};
 use crate::core::{LEASE, TICK};
 use crate::registry::Registry;
 
@@ -313,6 +313,13 @@ impl ClusterControlPlane for HydraCluster {
         self.inputs.send(Input::Leave)?;
         self.wait_for(|registry| registry.node_of(self.shared.process).is_none(), "remove").await?;
         Ok(Some(node))
+    }
+
+    async fn refused_login(&self, limit: Duration) -> Option<String> {
+        let asked = seeds::refusing_token(self.seeds.clone(), self.address, self.loads.client.clone(), limit);
+        // In the runtime of the node, because the caller may run on another executor.
+        let refusing = self.loads.runtime.spawn(asked).await.ok()?;
+        (!refusing.is_empty()).then(|| diagnosis::token_refused(&self.shared.node_id, &refusing))
     }
 
     fn own_generation(&self) -> Option<ClusterGeneration> {

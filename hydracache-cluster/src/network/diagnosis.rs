@@ -41,6 +41,15 @@ pub(super) fn replaced(successor: SocketAddr) -> String {
     )
 }
 
+/// For a node whose token all these seeds refuse.
+pub(super) fn token_refused(node_id: &str, seeds: &BTreeSet<SocketAddr>) -> String {
+    let seeds = seeds.iter().map(SocketAddr::to_string).collect::<Vec<_>>().join(", ");
+    format!(
+        "all seeds that answer ({seeds}) refuse the token of the node `{node_id}`, so the other nodes would miss \
+         its writes; give all nodes the same `token`"
+    )
+}
+
 /// For whom the node waits when it joins or leaves.
 pub(super) fn awaited(
     status: &NodeStatus,

@@ -3,16 +3,17 @@
 //! A node founds a cluster only when it has found all seeds. One that it cannot reach may belong to a
 //! cluster.
 
+use std::collections::BTreeSet;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::net::lookup_host;
-use tokio::sync::watch;
+use tokio::sync::{mpsc, watch};
 use tokio::task::JoinSet;
-use tokio::time::sleep;
+use tokio::time::{sleep, timeout};
 
-use super::client::HttpClient;
+use super::client::{HttpClient, Knocked};
 use super::directory::{Directory, Found, is_reachable};
 
 /// The time between two look-ups. Chitchat itself repeats them only once a minute.
@@ -60,14 +61,11 @@ impl Seeds {
     async fn look(names: &[String], client: &HttpClient, nodes: &[Found]) -> Self {
         let (mut addresses, mut knocks) = (Vec::<Vec<_>>::new(), JoinSet::new());
         for name in names {
-            let found = lookup_host(name)
-                .await
-                .inspect_err(|error| tracing::debug!(%error, name, "a seed has no address"));
-            addresses.push(found.into_iter().flatten().filter(|address| is_reachable(*address)).collect());
+            addresses.push(addresses_of(name).await);
         }
         for &address in addresses.iter().flatten().filter(|address| !is_node(**address, nodes)) {
             let client = client.clone();
-            knocks.spawn(async move { client.knock(address).await.then_some(address) });
+            knocks.spawn(async move { (client.knock(address).await == Knocked::Node).then_some(address) });
         }
         Self { addresses, answering: knocks.join_all().await.into_iter().flatten().collect() }
     }
@@ -89,6 +87,59 @@ impl Seeds {
             let families: (Vec<_>, Vec<_>) = addresses.iter().copied().partition(SocketAddr::is_ipv4);
             <[_; 2]>::from(families).iter().any(|family| !family.is_empty() && family.iter().all(is_found))
         })
+    }
+}
+
+async fn addresses_of(name: &str) -> Vec<SocketAddr> {
+    let found =
+        lookup_host(name).await.inspect_err(|error| tracing::debug!(%error, name, "a seed has no address"));
+    found.into_iter().flatten().filter(|address| is_reachable(*address)).collect()
+}
+
+/// Whether a seed is a name that may stand for other nodes at another time.
+pub(super) fn may_hide_nodes(seed: &str) -> bool {
+    let is_address = seed.parse::<SocketAddr>().is_ok();
+    !is_address && seed.rsplit_once(':').is_some_and(|(host, _)| !host.eq_ignore_ascii_case("localhost"))
+}
+
+/// The seeds that refuse the token within `limit`. Empty if any seed accepts it. `own` is left out, because a
+/// node always accepts its own token.
+pub(super) async fn refusing_token(
+    names: Vec<String>,
+    own: SocketAddr,
+    client: HttpClient,
+    limit: Duration,
+) -> BTreeSet<SocketAddr> {
+    let (sender, mut answers) = mpsc::unbounded_channel();
+    for name in names {
+        tokio::spawn(knock_at_all(name, own, client.clone(), sender.clone()));
+    }
+    drop(sender);
+    let mut refusing = BTreeSet::new();
+    let collect = async {
+        while let Some((address, knocked)) = answers.recv().await {
+            match knocked {
+                Knocked::Node => return refusing.clear(),
+                Knocked::TokenRefused => _ = refusing.insert(address),
+                Knocked::NoNode => {}
+            }
+        }
+    };
+    // A seed that has not answered by then counts as down.
+    let _ = timeout(limit, collect).await;
+    refusing
+}
+
+/// Knocks at all addresses of a seed at once, so that a silent one does not delay the others.
+async fn knock_at_all(
+    name: String,
+    own: SocketAddr,
+    client: HttpClient,
+    answers: mpsc::UnboundedSender<(SocketAddr, Knocked)>,
+) {
+    for address in addresses_of(&name).await.into_iter().filter(|address| *address != own) {
+        let (client, answers) = (client.clone(), answers.clone());
+        tokio::spawn(async move { answers.send((address, client.knock(address).await)) });
     }
 }
 

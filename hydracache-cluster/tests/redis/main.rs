@@ -27,6 +27,7 @@ mod failures;
 mod fleet;
 mod large_values;
 mod limited;
+mod logins;
 mod long_keys;
 mod managed;
 mod needless_flushes;

@@ -84,6 +84,15 @@ fn a_job_waits_one_second_for_a_server_that_refuses_connections() {
     let url = format!("redis://127.0.0.1:{}", free_port());
     let (log, most) = (run_job(&url, 0, "any"), if speed::is_checked() { 1 } else { 4 });
     assert!((1..=most).any(|seconds| log.contains(&format!("other processes within {seconds}s"))), "{log}");
+    assert!(log.contains("\nhydracache: the process exits with unsent invalidations"), "{log}");
+}
+
+#[test]
+fn a_job_whose_invalidation_has_arrived_prints_nothing_of_it() {
+    let _turn = turn();
+    let Some(server) = Server::start() else { return };
+    let log = run_job(&server.url(), 0, "any");
+    assert_eq!(log.contains("unsent invalidations"), log.contains("other processes within"), "{log}");
 }
 
 #[test]

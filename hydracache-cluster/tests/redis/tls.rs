@@ -130,9 +130,9 @@ fn a_self_signed_certificate_needs_insecure_or_must_be_the_authority() {
         for problems in problems_with(&format!("{url}#insecure")) {
             assert!(problems.contains("is not verified"), "{problems}");
         }
-        for rest in ["", "?insecure=true", "?ssl_cert_reqs=none"] {
-            let error = problem(RedisTier::connect(format!("{url}{rest}")));
-            assert!(error.contains("`#insecure`"), "{rest}: {error}");
+        let [of_tier, of_bus] = crate::urls::refusals_of(&format!("{url}?insecure=true"));
+        for error in [problem(RedisTier::connect(&url)), of_tier, of_bus] {
+            assert!(error.contains("`#insecure`"), "{error}");
         }
         let trusting = || RedisTier::connect(RedisServer::new(&url).authority(pem.clone()));
         if can_be_trusted {

@@ -25,8 +25,14 @@ pub(crate) fn problems_with(url: &str) -> [String; 2] {
     })
 }
 
+/// The errors of a tier and of a bus.
+pub(crate) fn refusals_of(url: &str) -> [String; 2] {
+    let of_tier = HydraCache::local().tier(RedisTier::connect(url)).try_build().unwrap_err();
+    [of_tier, RedisBus::connect(url).unwrap_err()].map(|error| error.to_string())
+}
+
 #[test]
-fn an_ignored_part_is_reported_with_the_form_that_works() {
+fn an_ignored_part_is_refused_or_reported_with_the_form_that_works() {
     let _turn = turn();
     let Some(server) = Server::start() else { return };
     for (part, advice) in [
@@ -34,13 +40,17 @@ fn an_ignored_part_is_reported_with_the_form_that_works() {
         ("?db=5", "`redis://host:6379/5`"),
         ("?password=secret", "`user:password@host`"),
         ("?ssl_cert_reqs=none", "`#insecure`"),
-        ("#main", "`redis-sentinel://`"),
+        ("#insecure", "`rediss://`"),
     ] {
-        for problems in problems_with(&(server.url() + part)) {
-            assert!(problems.contains(advice) && !problems.contains("secret"), "{part}: {problems}");
+        for error in refusals_of(&(server.url() + part)) {
+            assert!(error.contains(advice) && !error.contains("secret"), "{part}: {error}");
         }
     }
-    assert!(!server.command(&["INFO", "keyspace"]).contains("db5"), "the parameter selects no database");
+    for (part, advice) in [("?timeout=5", "`tier_timeout`"), ("#main", "`redis-sentinel://`")] {
+        for problems in problems_with(&(server.url() + part)) {
+            assert!(problems.contains(advice), "{part}: {problems}");
+        }
+    }
     assert_eq!(problems_with(&(server.url() + "/5?protocol=resp3")), ["", ""]);
     assert!(server.info("db5").starts_with("keys="));
 }
@@ -51,8 +61,7 @@ fn the_error_for_a_password_says_how_to_escape_it() {
     let Some(server) = Server::start() else { return };
     let url = |password: &str| format!("redis://:{password}@127.0.0.1:{}", server.port);
     for password in ["top/secret", "top?secret", "top#secret", "12/secret"] {
-        let of_tier = HydraCache::local().tier(RedisTier::connect(url(password))).try_build().unwrap_err();
-        for error in [of_tier, RedisBus::connect(url(password)).unwrap_err()].map(|error| error.to_string()) {
+        for error in refusals_of(&url(password)) {
             assert!(error.contains("`/` as `%2F`") && !error.contains("secret"), "{error}");
         }
     }

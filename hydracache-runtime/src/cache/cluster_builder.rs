@@ -11,6 +11,7 @@ use crate::sharing::cluster::{
     ClusterCandidate, ClusterControlPlane, ClusterDiscovery, ClusterGeneration, ClusterRole, FencedBus,
     InMemoryCluster, InMemoryClusterDiscovery, LeaseOnceJoined, Session,
 };
+use crate::sharing::login::LOGIN_TIMEOUT;
 use crate::sharing::{enter_cluster, link};
 
 /// Builds a [`HydraCache`] that belongs to a cluster, as a [member](HydraCache::member) or a
@@ -153,8 +154,8 @@ impl ClusterBuilder {
         self
     }
 
-    /// Lets [`start`](Self::start) return at once, so that a service also starts while its cluster is down.
-    /// The node keeps trying to join.
+    /// Lets [`start`](Self::start) return within a second, so that a service also starts while its cluster
+    /// is down. The node keeps trying to join. `start` fails only if all seeds that answer refuse the token.
     ///
     /// Until it has joined, it acts like a node that is cut off. Each read loads from the source, and the
     /// health report is degraded. Its invalidations are not confirmed, and are sent when it reaches the
@@ -163,9 +164,9 @@ impl ClusterBuilder {
     ///
     /// # Risk
     ///
-    /// A wrong seed or token no longer stops the start, so alert on the health report. If the other nodes
-    /// have a working cluster, they miss the writes of this one until it joins. If it exits before that, they
-    /// keep the old values until these expire.
+    /// A wrong seed or certificate no longer stops the start, so alert on the health report. If the other
+    /// nodes have a working cluster, they miss the writes of this one until it joins. If it exits before
+    /// that, they keep the old values until these expire.
     ///
     /// ```
     /// # mod hydracache { pub use {hydracache_runtime as cluster, hydracache_runtime::*}; }
@@ -194,8 +195,8 @@ impl ClusterBuilder {
     /// [`Configuration`](ErrorKind::Configuration) for invalid settings, with a list of all of them.
     /// [`NodeReplaced`](ErrorKind::NodeReplaced) if a node with this id and a higher generation has joined.
     /// Errors of the cluster and of the discovery. With
-    /// [`join_in_background`](Self::join_in_background), only invalid settings are an error, and the health
-    /// report has the others.
+    /// [`join_in_background`](Self::join_in_background), only invalid settings and a refused token are an
+    /// error, and the health report has the others.
     ///
     /// # Cancellation
     ///
@@ -214,7 +215,7 @@ impl ClusterBuilder {
         };
         let bus = control_plane.invalidation_bus();
         let mut lease = control_plane.lease();
-        let session = Arc::new(Session::new(control_plane, self.discovery, self.bootstrap));
+        let session = Arc::new(Session::new(Arc::clone(&control_plane), self.discovery, self.bootstrap));
         if self.joins_in_background {
             // The cache is in use before the node has joined, and must not answer until then.
             lease = Some(Arc::new(LeaseOnceJoined { session: Arc::clone(&session), lease }));
@@ -227,6 +228,12 @@ impl ClusterBuilder {
             .lease(lease)
             .near_ttl(self.near_ttl)
             .try_build()?;
+        if self.joins_in_background
+            && !cache.engine.validity.is_off()
+            && let Some(refusal) = control_plane.refused_login(LOGIN_TIMEOUT).await
+        {
+            return Err(Error::new(ErrorKind::Configuration, refusal));
+        }
         match link(&cache.engine) {
             Some(link) if self.joins_in_background || cache.engine.validity.is_off() => {
                 // The cache is flushed when the node joins, because nobody could tell it of writes before.

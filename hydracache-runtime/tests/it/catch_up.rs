@@ -96,7 +96,8 @@ async fn trying_is_exact_with_a_connection_and_keeps_values_for_a_lease_without_
 
         all.connection.disconnect();
         all.write().await;
-        let caches = Runtime::builder().cache(all.here.clone()).named("local", HydraCache::local());
+        let caches =
+            Runtime::builder().cache(all.here.clone()).named("local", HydraCache::local().standalone());
         assert!(!caches.build().unwrap().try_catch_up().await.unwrap());
         assert_eq!((all.read().await, all.here.stats().catch_up_failures), (1, 1), "reports: {reports}");
         all.clock.advance(LEASE);

@@ -155,7 +155,7 @@ fn with_caching_off_a_blocking_refresh_waits_like_a_write() {
             let bus = Gated::without_cache(needs);
             let runtime = hydracache::Runtime::builder()
                 .config(hydracache::settings::HydraCacheConfig::from_toml(setting));
-            let runtime = runtime.named("side", HydraCache::local());
+            let runtime = runtime.named("side", HydraCache::local().standalone());
             (bus.clone(), runtime.cache(HydraCache::local().invalidation_bus(bus)).build().unwrap())
         };
         for refresh in refreshes {

@@ -28,7 +28,10 @@ impl Db {
 
 fn runtime_of(cache: LocalBuilder) -> Runtime {
     let (all, builder) = (Runtime::isolated(), Runtime::builder().cache(cache));
-    all.cache_names().fold(builder, |builder, name| builder.named(name, HydraCache::local())).build().unwrap()
+    all.cache_names()
+        .fold(builder, |builder, name| builder.named(name, HydraCache::local().standalone()))
+        .build()
+        .unwrap()
 }
 
 /// Runs a test after the first lag of its cache.

@@ -25,7 +25,8 @@ fn runtime() -> Runtime {
 
 /// A runtime with this default cache and a second one named `side`.
 pub(crate) fn runtime_over(default: HydraCache) -> Runtime {
-    Runtime::builder().cache(default).named("side", HydraCache::local().name("side").build()).build().unwrap()
+    let side = HydraCache::local().name("side").standalone();
+    Runtime::builder().cache(default).named("side", side.build()).build().unwrap()
 }
 
 /// Runs the spawned tasks until they all wait.

@@ -6,6 +6,7 @@ use redis::{AsyncConnectionConfig, Cmd, ConnectionInfo, RedisConnectionInfo};
 use tokio::sync::Notify;
 use tokio::time::timeout;
 
+use super::login::NotConnected;
 use super::node::{Node, SERVER_TIMEOUT, at};
 use super::{Link, RedisServer};
 
@@ -21,9 +22,10 @@ impl RedisServer {
         &self,
         probe: &Cmd,
         config: impl Fn(&Arc<Notify>) -> AsyncConnectionConfig,
-    ) -> Result<Link, String> {
+    ) -> Result<Link, NotConnected> {
         let url = self.url.as_ref().map_err(Clone::clone)?;
         let mut problems = Vec::new();
+        let mut is_login_refused = false;
         let login = self.credentials.log_in_at(&url.hosts[0]).await?;
         for host in &url.hosts {
             let host = &login.clone().set_addr(host.addr().clone());
@@ -43,10 +45,13 @@ impl RedisServer {
             };
             match opened.await {
                 Ok(opened) => return Ok(opened),
-                Err(problem) => problems.push(format!("{asked}: {problem}")),
+                Err(failure) => {
+                    is_login_refused |= failure.is_login_refused;
+                    problems.push(format!("{asked}: {}", failure.problem));
+                }
             }
         }
-        Err(with_advice_on_login(&login, problems.join("; ")))
+        Err(NotConnected { problem: with_advice_on_login(&login, problems.join("; ")), is_login_refused })
     }
 
     /// Connects to a server, or to the one to which it refers. `asked` names the server that an error is
@@ -57,26 +62,32 @@ impl RedisServer {
         asked: &mut String,
         probe: &Cmd,
         config: &impl Fn(&Arc<Notify>) -> AsyncConnectionConfig,
-    ) -> Result<Link, String> {
+    ) -> Result<Link, NotConnected> {
         for _ in 0..REDIRECTIONS {
             let connected = in_time(self.connect(&node, config)).await;
             let (mut opened, lost) = connected.map_err(|late| self.silence_problem(&node.info, &late))??;
             match in_time(probe.exec_async(&mut opened.connection)).await? {
                 // With `ASK`, this server still owns the slot, and is moving it.
                 Err(error) if error.code() != Some("ASK") => {
-                    let (to, _) = error.redirect_node().ok_or_else(|| error.to_string())?;
+                    let Some((to, _)) = error.redirect_node() else {
+                        return Err(NotConnected::after(&error, error.to_string()));
+                    };
                     let from = node.info.addr().to_string();
                     node = in_time(self.referred(node.info, opened.connection.clone(), to)).await??;
                     *asked = format!("the node {} (named by {from})", node.info.addr());
                 }
-                _ => return in_time(Link::new(self.clone(), node, opened, lost)).await?,
+                _ => return Ok(in_time(Link::new(self.clone(), node, opened, lost)).await??),
             }
         }
-        Err("the servers of the cluster refer to each other".to_owned())
+        Err("the servers of the cluster refer to each other".to_owned().into())
     }
 
     /// Asks a Sentinel for the primary.
-    async fn ask_sentinel(&self, sentinel: &ConnectionInfo, name: &str) -> Result<ConnectionInfo, String> {
+    async fn ask_sentinel(
+        &self,
+        sentinel: &ConnectionInfo,
+        name: &str,
+    ) -> Result<ConnectionInfo, NotConnected> {
         let login = sentinel.redis_settings();
         let anonymous = RedisConnectionInfo::default();
         let mut with_password = anonymous.clone().set_password(login.password().unwrap_or_default());
@@ -96,7 +107,7 @@ impl RedisServer {
         };
         match answer {
             Ok(Some((host, port))) => Ok(at(sentinel.clone(), host, port)),
-            Ok(None) => Err(format!("this Sentinel does not watch `{name}`")),
+            Ok(None) => Err(format!("this Sentinel does not watch `{name}`").into()),
             Err(error) => Err(self.login_problem(sentinel, &error)),
         }
     }

@@ -5,6 +5,7 @@
 //! | `url.rs` | reads the URL, and finds the parts of it that have no effect |
 //! | `discovery.rs` | the way to the server that accepts writes: Sentinels and clusters |
 //! | `node.rs` | connects to one server, under a name that its certificate has |
+//! | `login.rs` | tells a refused login from a server that is down |
 //! | `credentials.rs` | logins that change |
 //! | `tls.rs` | encrypted connections |
 //! | `answers.rs` | errors among the answers |
@@ -16,6 +17,7 @@ mod credentials;
 mod discovery;
 mod identity;
 mod link;
+mod login;
 mod node;
 mod tls;
 mod url;
@@ -52,7 +54,8 @@ pub(crate) use link::Link;
 ///
 /// A server that refuses the protocol RESP3 is asked in RESP2. `?protocol=resp2` at the end of the URL skips
 /// the first attempt. The URL of a socket also takes `db`, `user` and `pass`. Any other parameter has no
-/// effect, and is reported as a problem. In a user or a password, write `/` as `%2F`, `?` as `%3F`, `#` as
+/// effect. It is an error if it is about TLS, the login or the database, such as `?ssl=true`, and otherwise
+/// reported as a problem. In a user or a password, write `/` as `%2F`, `?` as `%3F`, `#` as
 /// `%23` and `%` as `%25`.
 ///
 /// With `#insecure`, anybody who can redirect the connection can read the password and change cached values.
@@ -152,6 +155,9 @@ impl RedisServer {
         let url = self.url.as_ref().map_err(|error| {
             format!("the URL of the Redis server is invalid: {error}; use one like `redis://host:6379`")
         })?;
+        if let Some(refusal) = &url.refusal {
+            return Err(refusal.clone());
+        }
         let usable = match tls_address(&url.hosts[0]) {
             Some(_) => self.certificates.config(false).map(drop),
             None if self.certificates.is_empty() => Ok(()),

@@ -13,6 +13,7 @@ use tokio::sync::Notify;
 use tokio::task::JoinSet;
 
 use super::RedisServer;
+use super::login::NotConnected;
 use super::tls::MAY_LACK_TLS;
 
 /// How long one server may take to accept a connection and to answer the first commands.
@@ -64,15 +65,20 @@ impl RedisServer {
         &self,
         node: &Node,
         config: &impl Fn(&Arc<Notify>) -> AsyncConnectionConfig,
-    ) -> Result<(Opened, Arc<Notify>), String> {
+    ) -> Result<(Opened, Arc<Notify>), NotConnected> {
         let problem = match self.greet(node.info.clone(), None, config).await {
             Ok(connected) => return Ok(connected),
             Err(error) => self.login_problem(&node.info, &error),
         };
         if tls_address(&node.info).is_some_and(|(host, _)| host.parse::<IpAddr>().is_ok()) {
             for alias in &node.aliases {
-                if let Ok(connected) = self.greet(node.info.clone(), Some(alias), config).await {
-                    return Ok(connected);
+                let failure = match self.greet(node.info.clone(), Some(alias), config).await {
+                    Ok(connected) => return Ok(connected),
+                    Err(error) => self.login_problem(&node.info, &error),
+                };
+                // The certificate has this name, so the first problem was not the real one.
+                if failure.is_login_refused {
+                    return Err(failure);
                 }
             }
         }
@@ -80,12 +86,13 @@ impl RedisServer {
     }
 
     /// Why a server has not taken the first commands.
-    pub(super) fn login_problem(&self, to: &ConnectionInfo, error: &RedisError) -> String {
+    pub(super) fn login_problem(&self, to: &ConnectionInfo, error: &RedisError) -> NotConnected {
         let text = error.to_string();
         // A server that does not know `HELLO` or `AUTH` repeats their arguments, and so the password.
         let text = text.split(", with args beginning with").next().unwrap_or_default();
         let was_closed = error.is_connection_dropped() && !error.is_connection_refusal();
-        if was_closed { self.with_advice_on_tls(to, text) } else { text.to_owned() }
+        let problem = if was_closed { self.with_advice_on_tls(to, text) } else { text.to_owned() };
+        NotConnected::after(error, problem)
     }
 
     /// A server never answers if only one of the two sides uses TLS.

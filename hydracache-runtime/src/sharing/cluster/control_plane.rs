@@ -1,6 +1,7 @@
 //! The trait that admits nodes to a cluster.
 
 use std::fmt;
+use std::time::Duration;
 
 use async_trait::async_trait;
 
@@ -42,6 +43,13 @@ pub trait ClusterControlPlane: fmt::Debug + Send + Sync + 'static {
     ///
     /// If the future is dropped early, the node may or may not have left.
     async fn leave(&self, node_id: &str, generation: ClusterGeneration) -> CacheResult<Option<ClusterNode>>;
+
+    /// Returns why the other nodes refuse the login of this one, if they do so within `limit`.
+    #[doc(hidden)]
+    async fn refused_login(&self, limit: Duration) -> Option<String> {
+        let _ = limit;
+        None
+    }
 
     /// The nodes that this process knows of.
     fn membership(&self) -> &ClusterMembership;

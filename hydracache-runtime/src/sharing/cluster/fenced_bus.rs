@@ -43,6 +43,10 @@ impl CacheInvalidationBus for FencedBus {
         self.bus.max_batch_bytes()
     }
 
+    fn check_login(&self) -> Option<crate::sharing::bus::LoginCheck> {
+        self.bus.check_login()
+    }
+
     fn setup_problems(&self) -> Vec<(ProblemKind, Finding)> {
         self.bus.setup_problems()
     }

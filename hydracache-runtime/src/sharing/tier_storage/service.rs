@@ -16,6 +16,7 @@ use crate::base::error::{CacheResult, Error};
 use crate::base::sync::{Arc, PlainMutex};
 use crate::lease::Marker;
 use crate::problem::{Finding, Problem, ProblemKind};
+use crate::sharing::bus::LoginCheck;
 
 /// A call of a [`Tier`], as a service receives it. The variants are the methods of the trait.
 #[derive(Debug, Clone)]
@@ -190,6 +191,10 @@ where
 
     fn setup_problems(&self) -> Vec<(ProblemKind, Finding)> {
         self.tier.as_ref().map(|tier| tier.setup_problems()).unwrap_or_default()
+    }
+
+    fn check_login(&self) -> Option<LoginCheck> {
+        self.tier.as_ref()?.check_login()
     }
 
     fn problems(&self) -> Vec<Problem> {

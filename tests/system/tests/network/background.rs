@@ -88,3 +88,31 @@ async fn a_node_that_is_refused_says_why_and_does_not_use_its_cache() {
     assert!(health(&node.cache).contains("cannot join as `b`"));
     assert_eq!([read(&node, "price", 1).await, read(&node, "price", 2).await], [1, 2]);
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_node_does_not_start_if_all_seeds_that_answer_refuse_its_token() {
+    const OUTDATED: &str = "the outdated token";
+    let running = Node::start(settings("a", &[]).token("the current token")).await;
+    let [own, down] = free_addresses();
+    let node = settings("b", &[&running]).listen(&own).seeds([&own, &down]).token(OUTDATED);
+    let node = node.start().await.unwrap();
+    let joining = || node.member_cache().join_in_background();
+    // A busy machine can exceed the second for which the node waits.
+    let mut error = None;
+    for _ in 0..10 {
+        error = joining().start().await.err();
+        if error.is_some() {
+            break;
+        }
+    }
+    let error = error.expect("the node is refused");
+    assert_eq!(error.kind(), ErrorKind::Configuration);
+    assert!(
+        error.to_string().contains(&format!("({}) refuse the token", running.cluster.address())),
+        "{error}"
+    );
+    joining().local(HydraCache::local().enabled(false)).start().await.unwrap();
+
+    // One seed that accepts the token is enough.
+    start(settings("c", &[&running]).seed(&own).token(OUTDATED)).await;
+}

@@ -21,7 +21,7 @@ fn only_a_cache_without_a_tier_keeps_its_values_while_redis_is_down() {
     let cache = || HydraCache::local().clock(clock.clone());
     let runtime = Runtime::builder()
         .cache(cache().tier(RedisTier::connect(url)))
-        .named("pictures", cache())
+        .named("pictures", cache().standalone())
         .expect_tag("scores:{id}");
     runtime.build().unwrap().sync_scope(|| {
         for _ in 0..3 {

@@ -21,7 +21,7 @@ pub(crate) fn local() -> LocalBuilder {
 
 /// A builder that accepts the planted mistakes.
 pub(crate) fn builder() -> RuntimeBuilder {
-    Runtime::builder().named("pictures", local()).expect_tag("scores:{id}")
+    Runtime::builder().named("pictures", local().standalone()).expect_tag("scores:{id}")
 }
 
 pub(crate) fn built(cache: LocalBuilder) -> Runtime {

@@ -186,18 +186,6 @@ fn connected() -> hydracache::LocalBuilder {
     local().invalidation_bus(InMemoryInvalidationBus::default())
 }
 
-pub(crate) async fn local_cache(cured: bool) -> Runtime {
-    let pictures = if cured { local().standalone() } else { local() };
-    let runtime = Runtime::builder()
-        .cache(connected())
-        .named("pictures", pictures)
-        .expect_tag("scores:{id}")
-        .install()
-        .unwrap();
-    assert_ne!(runtime.problems().concat().contains("planted_picture"), cured);
-    runtime
-}
-
 pub(crate) async fn no_cache(cured: bool) -> Runtime {
     let runtime = if cured { installed(local()) } else { Runtime::current() };
     (0..2).for_each(|_| planted_picture());

@@ -324,8 +324,8 @@ fn on_redis(scheme: &str, rest: &str) -> Runtime {
     built(on_tier(RedisTier::connect(format!("{scheme}://{unused}{rest}"))))
 }
 
-pub(crate) async fn database_as_parameter(cured: bool) -> Runtime {
-    on_redis("redis", if cured { "/5" } else { "?db=5" })
+pub(crate) async fn timeout_as_parameter(cured: bool) -> Runtime {
+    on_redis("redis", if cured { "" } else { "?timeout=5" })
 }
 
 pub(crate) async fn insecure(cured: bool) -> Runtime {
