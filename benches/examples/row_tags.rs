@@ -41,7 +41,7 @@ async fn from_result(list: u64, rows: u64) -> Vec<Row> {
     (0..rows).map(|id| Row { id, title: format!("title {id}") }).collect()
 }
 
-#[cached(crate = ::hydracache, tags = ["posts", "list:{list}"])]
+#[cached(crate = ::hydracache, only = ["posts", "list:{list}"])]
 async fn derived(list: u64, rows: u64) -> Vec<Post> {
     (0..rows).map(|id| Post { id, title: format!("title {id}") }).collect()
 }

@@ -14,7 +14,7 @@ use hydracache_runtime::{
 };
 
 use crate::boxed::BoxFuture;
-use crate::entity_tags::Written;
+use crate::entity_tags::{Written, lists_of_row};
 use crate::notifier::Notifier;
 
 /// A namespace of a [`HydraCache`] for the query results of one database or repository.
@@ -178,7 +178,7 @@ impl DbCache {
 
     /// Invalidates all results with the tag `name:id`, for entities without a [`CacheEntity`] type.
     ///
-    /// The lists of a collection do not have this tag and stay cached.
+    /// The lists of its collection are invalidated only if the program derives an entity with that name.
     #[track_caller]
     pub fn invalidate_entity_named(&self, name: &str, id: impl KeySegment) -> WriteReceipt {
         self.invalidate_written(&Written::entity_named(name, id))
@@ -260,9 +260,11 @@ impl DbCache {
         view
     }
 
-    /// A tag in the namespace, and that of annotated functions.
+    /// A tag in the namespace, and that of annotated functions. The tag of a row also means the lists of its
+    /// entity.
     fn meanings_of(&self, tag: &str) -> Vec<Tag> {
         let mut all: Vec<_> = self.tags_of(&Written::collection(tag)).collect();
+        all.extend(lists_of_row(tag).iter().map(|list| self.tag(list.as_str())));
         if let Some(collection) = collection_of_any_row(tag) {
             all.extend(self.tags_of(&Written::collection(collection)));
         }

@@ -3,8 +3,8 @@
 //! A write of one entity invalidates that entity and the lists of its collection, but not the other entities.
 //! So lists carry a tag of their own, besides the tag of the collection, which lists and entities share.
 
-use hydracache_runtime::db_support::{is_collection, lists_of_row, members_tag, tags_of_id};
-pub(crate) use hydracache_runtime::db_support::{list_tag, other_collections};
+use hydracache_runtime::db_support::{is_collection, members_tag, tags_of_id};
+pub(crate) use hydracache_runtime::db_support::{list_tag, lists_of_row, other_collections};
 use hydracache_runtime::{CacheEntity, KeySegment, Tag};
 
 /// A longer tag may leave no room for the prefix of its [`members_tag`].
@@ -36,7 +36,7 @@ impl Written {
     }
 
     pub(crate) fn entity_named(name: &str, id: impl KeySegment) -> Self {
-        Self { tags: Tag::all_of_entity(name, id), collection: None }
+        Self::row(Tag::all_of_entity(name, id), None)
     }
 
     pub(crate) fn collection(name: &str) -> Self {
@@ -56,6 +56,6 @@ impl Written {
 }
 
 /// A tag without an id counts in any case, because this program need not have the entity.
-fn may_be_collection(tag: &str) -> bool {
+pub(crate) fn may_be_collection(tag: &str) -> bool {
     tag.len() <= LONGEST_COLLECTION && (!tag.contains(':') || is_collection(tag))
 }

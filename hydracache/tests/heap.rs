@@ -90,7 +90,7 @@ struct Rate(#[hydracache(id)] usize);
 #[hydracache(entity = "tariff")]
 struct Tariff(#[hydracache(id)] usize, Vec<Rate>);
 
-#[cached]
+#[cached(only = [])]
 fn tariff(id: usize) -> Arc<Tariff> {
     Arc::new(Tariff(id, (0..2_000).map(|at| Rate(id * 2_000 + at)).collect()))
 }
@@ -124,7 +124,7 @@ fn the_rows_of_an_untracked_field_take_no_memory() {
     #[derive(Clone, HydraCacheEntity)]
     #[hydracache(entity = "account")]
     struct Account(#[hydracache(id)] usize, #[hydracache(untracked)] Arc<Tariff>);
-    #[cached(skip(shared))]
+    #[cached(skip(shared), only = [])]
     fn account(id: usize, shared: &Arc<Tariff>) -> Account {
         Account(id, Arc::clone(shared))
     }

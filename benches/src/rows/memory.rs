@@ -82,7 +82,7 @@ struct Customer {
     _fields: [u64; 7],
 }
 
-#[hydracache::cached(crate = ::hydracache)]
+#[hydracache::cached(crate = ::hydracache, only = [])]
 fn customer(id: u64) -> Customer {
     Customer { id, _fields: [id; 7] }
 }

@@ -52,8 +52,8 @@ impl Table {
         found
     }
 
-    /// Reads all airports of a country. Its own tag keeps it cached while other countries are written.
-    #[cached(receiver = skip, tags = ["airports", "airports_of:{country}"])]
+    /// Reads all airports of a country. `only` keeps it cached while other countries are written.
+    #[cached(receiver = skip, only = ["airports", "airports_of:{country}"])]
     async fn of_country(&self, country: &str) -> Vec<Airport> {
         self.rows().values().filter(|airport| airport.country == country).cloned().collect()
     }

@@ -133,7 +133,7 @@ async fn a_write_to_all_rows_of_a_parent_spares_the_other_parents() {
         Player { id }
     }
 
-    #[cached(tags = ["players", "players_of:{team}"])]
+    #[cached(only = ["players", "players_of:{team}"])]
     fn players(team: u64) -> Vec<Player> {
         vec![Player { id: team }]
     }

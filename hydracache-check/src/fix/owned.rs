@@ -35,7 +35,7 @@ pub(super) fn of(program: &Program) -> BTreeMap<FunctionId, Owned> {
 }
 
 impl Owned {
-    /// A read's tags are owned together or not at all. That includes the `user:*` of a list.
+    /// A read's tags are owned together or not at all.
     fn of_read(program: &Program, id: FunctionId) -> Option<Self> {
         let read = &program.reads[&id];
         if !read.has_only_written_tags() || program.has_variant(id) {
@@ -46,10 +46,10 @@ impl Owned {
         lists.retain(|option| is_named(option, "tags"));
         let mut tags = literal_tags(&lists)?;
         tags.extend(tags_in_loops(attribute).into_iter().map(|(_, tag)| tag));
-        let fits = |tag: &String| could_be_written(program, tag) || program.schema_tags.parse(tag).is_none();
         let is_of_rows = |(_, tag): &(String, String)| tag.contains(&format!("{{{RESULT}.{ELEMENT}"));
         let has_other_loop = !tags_in_loops_of_read(attribute).iter().all(is_of_rows);
-        let are_all_owned = tags.len() == read.tags().len() && tags.iter().all(fits);
+        let are_all_owned =
+            tags.len() == read.tags().len() && tags.iter().all(|tag| could_be_written(program, tag));
         (are_all_owned && !has_other_loop && !has_comment(attribute))
             .then_some(Self { tags, text: Vec::new() })
     }

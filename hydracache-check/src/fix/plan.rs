@@ -124,13 +124,8 @@ impl<'a> Plan<'a> {
 
     fn add_surplus(&mut self, owned: &TagsOf, kept: &Kept) {
         for (&id, tags) in owned {
-            let is_wildcard = |tag: &String| self.program.schema_tags.parse(tag).is_none();
             let mut surplus = tags.clone();
-            surplus.retain(|tag| !self.is_computed(id, tag) && (is_wildcard(tag) || !kept.has(id, tag)));
-            // Beside any other tag, a list needs its `user:*`.
-            if surplus.len() < tags.len() || self.computed.contains_key(&id) {
-                surplus.retain(|tag| !is_wildcard(tag));
-            }
+            surplus.retain(|tag| !self.is_computed(id, tag) && !kept.has(id, tag));
             if !surplus.is_empty() {
                 self.surplus.insert(id, surplus);
             }

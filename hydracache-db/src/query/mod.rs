@@ -10,6 +10,7 @@ mod options;
 mod policy;
 mod prepared;
 mod read;
+mod tags;
 
 #[cfg(any(feature = "sqlx", feature = "diesel-async", feature = "sea-orm"))]
 pub(crate) use connection_read::TransactionState;

@@ -1,97 +1,34 @@
 //! The cache options of a query: name, tags, times.
 
-use std::any::Any;
 use std::borrow::Cow;
 
-use hydracache_runtime::db_support::{
-    EntryOverrides, ValueHook, has_shown_rows, other_collections, shown_tags,
-};
-use hydracache_runtime::{CacheEntity, CacheOptions, CacheValue, RefreshOptions, Tag, TagSet};
+use hydracache_runtime::{CacheOptions, RefreshOptions};
 
+use super::tags::{QueryTags, Rows};
 use crate::cache::DbCache;
-
-/// Returns the tags of a value, or `None` if the value has another type than expected.
-type ValueTags = fn(&dyn Any) -> Option<TagSet>;
-
-/// Returns the tags of the rows inside an entity or a list of entities.
-type ShownTags = fn(&dyn Any) -> Vec<Tag>;
 
 /// The cache options of a query. They are independent of a cache, so policies can be built before one exists.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct QueryOptions {
     pub(crate) name: Option<Cow<'static, str>>,
-    /// Tags in the namespace of the cache that runs the query.
-    pub(crate) tags: Vec<Tag>,
-    /// Collections of the result. A write of any of their entities invalidates the result if it is a list.
-    pub(crate) collections: Vec<String>,
+    /// They belong to the namespace of the cache that runs the query.
+    pub(crate) tags: QueryTags,
     /// Times, and tags outside the namespace.
     pub(crate) options: CacheOptions,
     /// Boxed, because queries are moved often and few have it.
     pub(crate) refresh: Option<Box<RefreshOptions>>,
-    value_tags: Option<ValueTags>,
-    shown_tags: Option<ShownTags>,
-    /// The row is not found by its id. So no tag of the query says which insert ends its absence.
-    pub(crate) is_found_by_column: bool,
 }
 
 impl QueryOptions {
-    /// Adds the tags that values of type `E` declare themselves.
-    ///
-    /// They are read from the loaded value. So a row that was found by name is still invalidated with its id,
-    /// and with the tenant it belongs to.
-    pub(crate) fn tagged_by<E: CacheEntity + 'static>(&mut self) {
-        self.value_tags = Some(|value| value.downcast_ref::<E>().map(E::cache_tags));
-        self.shows_rows_of::<E>();
-        for collection in other_collections(E::ENTITY, E::COLLECTION) {
-            self.tags.push(collection.as_str().into());
-            self.collections.push(collection);
-        }
-    }
-
-    /// Adds the tags of the rows inside each `E`, if it has such fields. They are outside the namespace, so
-    /// any writer reaches them.
-    pub(crate) fn shows_rows_of<E: CacheEntity + 'static>(&mut self) {
-        if has_shown_rows::<E>() {
-            self.shown_tags = Some(|value| match value.downcast_ref::<Vec<E>>() {
-                Some(list) => shown_tags(list.iter()),
-                None => shown_tags(value.downcast_ref::<E>().into_iter()),
-            });
-        }
-    }
-
-    /// The entry settings that depend on a loaded list. `None` unless its entities have rows inside.
-    pub(crate) fn list_hook<T: CacheValue>(&self) -> Option<ValueHook> {
-        let shown_tags = self.shown_tags?;
-        Some(ValueHook::of(move |list: &Vec<T>, overrides: &mut EntryOverrides| {
-            overrides.tags(shown_tags(list));
-        }))
-    }
-
     /// Changes the times, or the tags outside the namespace.
     pub(crate) fn change(&mut self, change: impl FnOnce(CacheOptions) -> CacheOptions) {
         self.options = change(std::mem::take(&mut self.options));
     }
 
-    /// The options as the cache expects them, with the tags in the namespace of `db`.
-    pub(crate) fn options_in(&self, db: &DbCache) -> CacheOptions {
-        self.options.clone().or_lag(db.lag()).tags(self.tags.iter().flat_map(|tag| db.entry_tags(tag)))
-    }
-
-    /// The entry settings that depend on the loaded row: its own tags, and whether it exists.
-    pub(crate) fn row_hook<T: CacheValue>(&self, db: &DbCache) -> ValueHook {
-        let (value_tags, db) = (self.value_tags, db.clone());
-        let shown_tags = self.shown_tags;
-        ValueHook::of(move |row: &Option<T>, overrides: &mut EntryOverrides| {
-            overrides.none(row.is_none());
-            let tags = row.as_ref().zip(value_tags).and_then(|(value, value_tags)| value_tags(value));
-            if let Some(tags) = tags {
-                overrides.tags(tags.into_iter().flat_map(|tag| db.entry_tags(&tag)));
-            }
-            if let Some((row, shown_tags)) = row.as_ref().zip(shown_tags) {
-                overrides.tags(shown_tags(row));
-            }
-        })
-        .tagging(self.is_found_by_column)
+    /// The options as the cache expects them for rows of the type `T`, with the tags in the namespace of `db`.
+    pub(super) fn options_in<T: 'static>(&self, db: &DbCache, rows: Rows) -> CacheOptions {
+        let tags = self.tags.of_query::<T>(rows);
+        self.options.clone().or_lag(db.lag()).tags(tags.iter().flat_map(|tag| db.entry_tags(tag)))
     }
 }
 
@@ -105,9 +42,10 @@ macro_rules! query_options_methods {
             self
         }
 
-        /// Adds a tag in the namespace.
+        /// Adds a tag in the namespace. With the tag of a collection, such as `users`, the write of any user
+        /// invalidates the result.
         pub fn tag(mut self, tag: impl Into<hydracache_runtime::Tag>) -> Self {
-            self.query_options_mut().tags.push(tag.into());
+            self.query_options_mut().tags.tags.push(tag.into());
             self
         }
 
@@ -117,7 +55,7 @@ macro_rules! query_options_methods {
             I: IntoIterator,
             I::Item: Into<hydracache_runtime::Tag>,
         {
-            self.query_options_mut().tags.extend(tags.into_iter().map(Into::into));
+            self.query_options_mut().tags.tags.extend(tags.into_iter().map(Into::into));
             self
         }
 
@@ -126,11 +64,11 @@ macro_rules! query_options_methods {
             self.tags(tags)
         }
 
-        /// Makes the result part of a collection: invalidating the collection invalidates it. If the result
-        /// is a list, so does every write of an entity of the collection.
+        /// Makes the result part of a collection: invalidating the collection invalidates it. So does
+        /// every write of an entity of the collection, unless the query is a lookup by id or has `only`.
         pub fn collection_tag(mut self, name: &str) -> Self {
-            self.query_options_mut().collections.push(name.to_owned());
-            self.tag(name)
+            self.query_options_mut().tags.collections.push(name.into());
+            self
         }
 
         /// Adds a tag outside the namespace, which the invalidations of other `DbCache`s reach too.
@@ -195,6 +133,26 @@ macro_rules! query_options_methods {
     };
 }
 
+/// Generates `only`. A query of SeaORM lacks it, because its tags come from its statement.
+macro_rules! only_method {
+    () => {
+        /// Claims that no other row changes the result than those that it contains, and those whose writes
+        /// invalidate one of these tags. It is the option `only` of `#[cached]`.
+        ///
+        /// | query | claim |
+        /// |---|---|
+        /// | a list of one parent | `only([Tag::entity("users_of", team)])`. Each insert must invalidate that tag |
+        /// | a row by a unique column, or by its id with a list inside | `only([])` |
+        ///
+        /// The query must know its entity, from `for_collection`, `for_entity` or `tagged_by`. Otherwise the
+        /// cache cannot see the rows, and each of their writes must invalidate one of these tags.
+        pub fn only(mut self, tags: impl IntoIterator<Item = hydracache_runtime::Tag>) -> Self {
+            self.query_options_mut().tags.only.get_or_insert_default().extend(tags);
+            self
+        }
+    };
+}
+
 /// Generates the constructors with typical settings, for each type that is a policy.
 macro_rules! preset_methods {
     () => {
@@ -235,4 +193,4 @@ macro_rules! preset_methods {
     };
 }
 
-pub(crate) use {preset_methods, query_options_methods};
+pub(crate) use {only_method, preset_methods, query_options_methods};

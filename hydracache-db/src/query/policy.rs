@@ -5,8 +5,7 @@ use std::borrow::Cow;
 use hydracache_runtime::db_support::tags_of_id;
 use hydracache_runtime::{CacheEntity, CacheKey, CacheKeyBuilder, KeySegment, Tag};
 
-use super::options::{QueryOptions, preset_methods, query_options_methods};
-use crate::entity_tags::list_tag;
+use super::options::{QueryOptions, only_method, preset_methods, query_options_methods};
 
 /// How one query result is cached: key, tags, times.
 ///
@@ -45,13 +44,16 @@ pub struct QueryCachePolicy {
 impl QueryCachePolicy {
     preset_methods!();
     query_options_methods!();
+    only_method!();
 
     fn query_options_mut(&mut self) -> &mut QueryOptions {
         &mut self.query_options
     }
 
-    /// Caches the result as one entity: its key and one of its tags are `name:id`.
-    pub fn entity(self, name: &str, id: impl KeySegment) -> Self {
+    /// Caches the result as one entity: its key and one of its tags are `name:id`. That claims a lookup by
+    /// id, which the other rows of this entity do not change.
+    pub fn entity(mut self, name: &str, id: impl KeySegment) -> Self {
+        self.query_options.tags.lookup.get_or_insert_with(|| name.to_owned().into());
         let key = CacheKeyBuilder::new().entity(name, &id).build_string();
         self.about(name.to_owned()).key(key).tags(Tag::all_of_entity(name, id))
     }
@@ -63,15 +65,17 @@ impl QueryCachePolicy {
     where
         E::Id: Sized,
     {
-        self.query_options.tagged_by::<E>();
+        self.query_options.tags.add_entity::<E>();
+        self.query_options.tags.lookup = Some(E::ENTITY.into());
         let key: CacheKey = E::entity_key(&id);
-        self.about(E::ENTITY).key(key.as_str()).tags(tags_of_id::<E>(&id)).tags(E::collection_tag())
+        self.about(E::ENTITY).key(key.as_str()).tags(tags_of_id::<E>(&id))
     }
 
     /// Caches the result as a whole collection: its key and one of its tags are `name`. Writes of an entity
     /// of the collection invalidate it.
-    pub fn collection(self, name: &str) -> Self {
-        self.about(name.to_owned()).key(name).tag(name).tag(list_tag(name))
+    pub fn collection(mut self, name: &str) -> Self {
+        self.query_options.tags.lookup = None;
+        self.about(name.to_owned()).key(name).collection_tag(name)
     }
 
     /// Sets the cache key, which is unique in the namespace.
@@ -80,9 +84,9 @@ impl QueryCachePolicy {
         self
     }
 
-    /// Adds the tags that a loaded value of type `E` declares itself. So a row with another key than its id,
-    /// for example its name, is still invalidated with the entity. A missing row has no tags, so any tag
-    /// invalidates it, and it stays out of a second tier.
+    /// Adds the tags that a loaded value of type `E` declares itself. The write of any `E` still invalidates
+    /// the result. For a row that is found by a unique column, add [`only([])`](Self::only). A missing row has
+    /// no tags, so any tag invalidates it, and it stays out of a second tier.
     ///
     /// ```
     /// use hydracache_db::{CacheEntity, QueryCachePolicy};
@@ -101,12 +105,12 @@ impl QueryCachePolicy {
     ///     }
     /// }
     ///
-    /// let by_name = QueryCachePolicy::new().key("user-by-name:ada").tagged_by::<User>();
+    /// let by_name = QueryCachePolicy::new().key("user-by-name:ada").tagged_by::<User>().only([]);
     /// # let _ = by_name;
     /// ```
     pub fn tagged_by<E: CacheEntity + 'static>(mut self) -> Self {
-        self.query_options.tagged_by::<E>();
-        self.query_options.is_found_by_column = true;
+        self.query_options.tags.add_entity::<E>();
+        self.query_options.tags.is_found_by_column = true;
         self
     }
 
@@ -139,6 +143,7 @@ pub struct PreparedQueryPolicy {
 impl PreparedQueryPolicy {
     preset_methods!();
     query_options_methods!();
+    only_method!();
 
     fn query_options_mut(&mut self) -> &mut QueryOptions {
         &mut self.query_options
@@ -151,14 +156,15 @@ impl PreparedQueryPolicy {
 
     fn about(mut self, entity: impl Into<Cow<'static, str>>) -> Self {
         self.entity = Some(entity.into());
+        self.query_options.tags.lookup.clone_from(&self.entity);
         self
     }
 
     /// Caches each result as one entity of type `E`, which defines the key and the tags, including the tag of
     /// its collection.
     pub fn cache_entity<E: CacheEntity + 'static>(mut self) -> Self {
-        self.query_options.tagged_by::<E>();
+        self.query_options.tags.add_entity::<E>();
         self.ignore_case = E::IGNORE_CASE;
-        self.about(E::ENTITY).tags(E::collection_tag())
+        self.about(E::ENTITY)
     }
 }

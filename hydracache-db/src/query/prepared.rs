@@ -12,6 +12,7 @@ use hydracache_runtime::{CacheKey, CacheOptions, CacheResult, CacheValue, KeySeg
 use super::db_query::{DbQuery, existing};
 use super::policy::{PreparedQueryPolicy, QueryCachePolicy};
 use super::read::{exists, finish};
+use super::tags::Rows;
 use crate::boxed::BoxError;
 use crate::cache::DbCache;
 use crate::error::{Context, DbError, DbErrorKind, Result};
@@ -75,8 +76,8 @@ impl DbCache {
         let key_prefix = key.as_str().to_owned();
         PreparedQuery(Arc::new(Prepared {
             view: self.view(policy.query_options.name.as_deref(), policy.entity.as_deref()),
-            options: policy.query_options.options_in(self),
-            value_hook: policy.query_options.row_hook::<T>(self),
+            options: policy.query_options.options_in::<T>(self, Rows::One),
+            value_hook: policy.query_options.tags.row_hook::<T>(self),
             db: self.clone(),
             policy,
             full_prefix: self.full_key(&key_prefix),

@@ -130,7 +130,7 @@ impl<Q, S> CachedSelect<Q, S> {
     /// collection. A single row of type `C` also gets the tags that it declares itself, such as the tag of
     /// its tenant; a list does not.
     pub fn tagged_by<C: CacheEntity + 'static>(mut self) -> Self {
-        self.policy.query_options.tagged_by::<C>();
+        self.policy.query_options.tags.add_entity::<C>();
         self.entities.push(EntityNames { entity: C::ENTITY, collection: C::collection_tag() });
         for collection in other_collections(C::ENTITY, C::COLLECTION) {
             self.entities.push(EntityNames { entity: C::ENTITY, collection: Some(collection) });

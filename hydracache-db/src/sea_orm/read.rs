@@ -104,6 +104,10 @@ where
         for joined in tables_in(&statement.sql).iter().filter(|table| !tables.contains(&table.as_str())) {
             policy = policy.tags([list_tag(joined), Tag::from(joined.as_str())]);
         }
+        if id.is_some() {
+            let name = entities.last().map(|names| names.entity).or(tables.first().copied());
+            policy.query_options.tags.lookup = name.map(Into::into);
+        }
         let of_tables = tables.into_iter().map(|table| (table, Some(Tag::from(table))));
         let of_entities = entities
             .into_iter()
@@ -113,7 +117,7 @@ where
                 Some(id) => policy.tags(row_tag(name, id).with_case_variants()),
                 None => policy.tags(collection.as_ref().map(|collection| list_tag(collection.as_str()))),
             };
-            policy = policy.tags(collection);
+            policy.query_options.tags.collections.extend(collection);
         }
         let query = db.cached_with(policy);
         (statement, if cached_in_transaction { query.cached_in_transaction() } else { query })

@@ -165,3 +165,33 @@ fn the_tags_of_an_inner_module_replace_those_of_the_outer_one() {
     default.invalidate_tag("api").fire();
     assert_eq!((api::orders::peek(), api::login::token::peek()), (None, Some(())));
 }
+
+mod catalog {
+    hydracache::cached_defaults! { tags = ["defaults.catalog"] }
+
+    pub(super) mod prices {
+        hydracache::cached_defaults! { tags = ["defaults.prices", "defaults.catalog"] }
+
+        pub(in super::super) mod net {
+            hydracache::cached_defaults! { tags = ["defaults.net"] }
+
+            #[hydracache::cached]
+            pub(in super::super::super) fn price() {}
+        }
+    }
+}
+
+#[test]
+fn an_inner_module_adds_its_tags_to_the_outer_ones() {
+    use catalog::prices::net::price;
+
+    let tags = ["defaults.catalog", "defaults.prices", "defaults.net"];
+    assert_eq!(price::SITE.module_tags(), tags);
+    isolated_sync(|| {
+        for tag in tags {
+            price();
+            Runtime::current().default_cache().invalidate_tag(tag).fire();
+            assert_eq!(price::peek(), None, "{tag}");
+        }
+    });
+}

@@ -122,10 +122,10 @@ fn assert_tags<T>(call: fn() -> T, ending: &[&str], harmless: &[&str]) {
 #[test]
 fn each_container_shows_its_entities() {
     let (own, others) = (&["member:1", "members", "club:3"], &["member:9000", "club:4"]);
-    assert_tags(|| one(1), own, &["member:0"]);
+    assert_tags(|| one(1), &["member:1", "member:0", "members", "club:3"], &["club:4"]);
     assert_tags(|| stated(1), own, others);
-    assert_tags(|| by_club(2), &["member:1", "first:2:1"], others);
-    assert_tags(|| many(&[1]), own, &["member:0"]);
+    assert_tags(|| by_club(2), &["member:1", "member:9000", "first:2:1"], &["club:4"]);
+    assert_tags(|| many(&[1]), own, &["club:4"]);
     assert_tags(|| generic(2_u8), own, &["club:4"]);
     assert_tags(|| outer(true), own, &["club:4"]);
 }
@@ -158,7 +158,7 @@ fn an_insert_ends_an_outcome_without_entities() {
     assert_tags(|| many(&[7]), own, others);
     assert_tags(survives_error, &["member:99"], &[]);
     assert_tags(|| list(0), own, others);
-    assert_tags(|| stated(7), &["member:7", "members"], &["member:8"]);
+    assert_tags(|| stated(7), &["member:7", "members", "member:8"], &["club:3"]);
     assert_tags(with_gap, own, others);
     assert_tags(by_email, &["members", "member:7"], &["club:3"]);
     assert_tags(|| any_container(0), &["members"], &["other"]);
@@ -166,7 +166,7 @@ fn an_insert_ends_an_outcome_without_entities() {
 }
 
 #[test]
-fn beside_the_collection_only_a_tag_with_an_id_narrows_a_list() {
+fn no_tag_narrows_a_list() {
     #[cached(tags = ["members", "statutes"])]
     fn entitled(count: u64) -> Vec<Member> {
         rows(count)
@@ -177,7 +177,7 @@ fn beside_the_collection_only_a_tag_with_an_id_narrows_a_list() {
     }
     assert_tags(|| entitled(0), &["member:7", "statutes"], &["club:4"]);
     assert_tags(|| entitled(2), &["member:7", "statutes"], &["club:4"]);
-    assert_tags(in_club, &["club:3", "members"], &["member:7"]);
+    assert_tags(in_club, &["club:3", "members", "member:7"], &["club:4"]);
 }
 
 #[test]
@@ -199,14 +199,14 @@ fn entity_tags_cover_the_list_inside_an_entity() {
     fn choirs(count: usize) -> Vec<Choir> {
         vec![choir::uncached(2); count]
     }
-    assert_tags(|| choir(0), &["member:7", "choir:1"], &["choir:2"]);
-    assert_tags(|| choir(2), &["member:1", "member:7", "choir:1"], &["choir:2"]);
+    assert_tags(|| choir(0), &["member:7", "choir:1"], &["cart:1"]);
+    assert_tags(|| choir(2), &["member:1", "member:7", "choir:1"], &["cart:1"]);
     assert_tags(|| choirs(0), &["choir:2"], &["cart:1"]);
     assert_tags(|| choirs(1), &["member:1", "member:7", "choir:2"], &["cart:1"]);
 }
 
 #[test]
-fn a_row_ends_each_list_that_states_no_narrower_tag() {
+fn a_row_ends_each_list_without_only() {
     #[derive(Clone, HydraCacheEntity)]
     #[hydracache(entity = "badge:gold")]
     struct WithoutCollection(#[hydracache(id)] u8, #[hydracache(tenant)] u8);
@@ -218,11 +218,11 @@ fn a_row_ends_each_list_that_states_no_narrower_tag() {
     fn of_collection(count: u64) -> Vec<Member> {
         rows(count)
     }
-    #[cached(tags = ["club:3"])]
+    #[cached(only = ["club:3"])]
     fn of_club(count: u64) -> Vec<Member> {
         rows(count)
     }
-    #[cached(tags = |page| hydracache::entity_tags(&page.items).entity("club", 3))]
+    #[cached(only = ["club:3"], tags = |page| hydracache::entity_tags(&page.items))]
     fn page_of_club() -> Page<Member> {
         Page { items: rows(2) }
     }

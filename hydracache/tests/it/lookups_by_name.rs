@@ -1,11 +1,10 @@
-//! A tag such as `user:ada` is not that of a row if the ids are numbers, so any row may end its "not found".
+//! Any row may end a "not found", whatever its tag is, unless the function claims otherwise with `only`.
 
 use std::collections::HashMap;
 use std::time::Duration;
 
 use hydracache::prelude::*;
 use hydracache::testing::InMemoryTier;
-use hydracache::{CacheEntity, Tag};
 
 use crate::support::{isolated_sync, runtime_over};
 
@@ -42,7 +41,7 @@ fn in_bulk(names: &[String]) -> HashMap<String, Pilot> {
 
 #[test]
 fn any_row_ends_a_name_that_was_not_found() {
-    for name in ["ada", "", "-", "+4930", "7up", "{name}", "a:b", "%-"] {
+    for name in ["ada", "8", "", "a:b", "%-"] {
         for (tag, is_ended) in [("pilot:7", true), ("pilots", true), ("plane:7", false)] {
             assert_eq!(ends(tag, || required(name)), is_ended, "{name}, {tag}");
             assert_eq!(ends(tag, || optional(name)), is_ended, "{name}, {tag}");
@@ -53,50 +52,32 @@ fn any_row_ends_a_name_that_was_not_found() {
 }
 
 #[test]
-fn another_row_spares_a_found_row_an_id_and_a_longer_tag() {
-    #[cached(tags = ["pilot:email:{email}"])]
+fn another_row_spares_a_row_that_was_found_by_a_unique_column() {
+    #[cached(only = [])]
     fn by_email(email: &str) -> Option<Pilot> {
         optional::uncached(email)
     }
 
-    assert!(!ends("pilot:7", || optional("grace")));
-    assert!(!ends("pilot:7", || (required("8"), optional("-8"))));
-    assert!(!ends("pilot:7", || by_email("ada@example.org")));
+    assert!(ends("pilot:7", || optional("grace")));
+    assert!(!ends("pilot:7", || by_email("grace")) && ends("pilot:1", || by_email("grace")));
+    assert!(ends("pilot:7", || by_email("ada")));
 }
 
-#[cached(tags = ["pilot:{id}"])]
+#[cached(only = ["pilot:{id}"])]
 fn viewer(id: Option<i64>) -> Option<Pilot> {
     id.filter(|id| *id == 1).map(Pilot)
 }
 
 #[test]
 #[allow(clippy::ref_option_ref, reason = "the generated code borrows each argument")]
-fn another_row_spares_an_id_that_is_none() {
+fn another_row_spares_a_guest() {
     #[cached]
     fn greeting(id: Option<i64>) -> bool {
         viewer(id).is_some()
     }
-    #[cached(tags = ["pilot:{name}"])]
-    fn named(name: Option<&str>) -> Option<Pilot> {
-        optional::uncached(name?)
-    }
 
     assert!(!ends("pilot:7", || greeting(None)));
     assert!(ends("pilots", || greeting(None)));
-    assert!(ends("pilot:7", || named(Some("ada"))));
-}
-
-#[test]
-fn an_argument_that_is_none_does_not_hide_the_name_in_another() {
-    #[allow(clippy::ref_option_ref, reason = "the handle borrows each argument")]
-    #[cached(tags = ["pilot:{name}", "pilot:{email}"])]
-    fn by_either(name: Option<&str>, email: Option<&str>) -> Option<Pilot> {
-        optional::uncached(name.or(email)?)
-    }
-
-    assert!(ends("pilot:7", || by_either(Some("ada"), None)));
-    assert!(ends("pilot:7", || by_either(None, Some("ada@example.org"))));
-    assert!(!ends("pilot:7", || (by_either(Some("8"), None), by_either(None, None))));
 }
 
 #[test]
@@ -117,51 +98,6 @@ fn find_takes_a_shared_none_and_the_right_rows_end_it() {
         second.default_cache().invalidate_tag("pilot:8").wait_blocking().unwrap();
         assert_eq!(found(), [false, false]);
     });
-}
-
-/// Checks a lookup whose entity has this type of id. `$id` is one of them, and `$other` the tag of another.
-macro_rules! assert_ids {
-    ($entity:tt, $type:ty, $id:expr, $other:literal) => {{
-        #[derive(Clone, HydraCacheEntity)]
-        #[hydracache(entity = $entity)]
-        struct Row(#[hydracache(id)] $type);
-
-        #[cached(name = $entity, tags = [Tag::entity($entity, text)], errors = "1h")]
-        fn find(text: &str) -> Result<Row, usize> {
-            Err(text.len())
-        }
-
-        assert!(ends($other, || find("ada")), "a name of {}", $entity);
-        assert!(!ends($other, || find(&$id.to_string())), "an id of {}", $entity);
-    }};
-}
-
-#[test]
-fn each_width_of_number_tells_ids_from_names() {
-    assert_ids!("gate", u8, u8::MAX, "gate:1");
-    assert_ids!("flight", u128, u128::MAX, "flight:1");
-    assert_ids!("altitude", i128, i128::MIN, "altitude:1");
-}
-
-#[cfg(feature = "uuid")]
-#[test]
-fn a_uuid_tells_ids_from_names() {
-    use uuid::Uuid;
-
-    assert_ids!("booking", Uuid, Uuid::from_u128(7), "booking:00000000-0000-0000-0000-000000000000");
-}
-
-#[test]
-fn a_name_may_be_an_id_if_ids_are_strings() {
-    #[derive(Clone, HydraCacheEntity)]
-    #[hydracache(entity = "airline")]
-    struct Airline(#[hydracache(id)] String);
-    #[cached(tags = ["airline:{code}"], errors = "1h")]
-    fn airline(code: &str) -> Result<Airline, usize> {
-        Err(code.len())
-    }
-
-    assert!(!ends("airline:other", || airline("ada")));
 }
 
 #[test]

@@ -29,12 +29,12 @@ fn count() -> u64 {
     1
 }
 
-#[cached]
+#[cached(only = [])]
 fn by_name(name: &str) -> Option<Rower> {
     (name == "ada").then_some(Rower { id: 1 })
 }
 
-#[cached(tags = ["rowers_of:{boat}"])]
+#[cached(only = ["rowers_of:{boat}"])]
 fn crew(boat: u64) -> Vec<Rower> {
     vec![Rower { id: boat }]
 }

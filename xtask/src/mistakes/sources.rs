@@ -10,7 +10,7 @@ use super::service::Files;
 pub(super) fn without_tags(files: &Files) -> anyhow::Result<Files> {
     let files = with_lines(files, line_without_tags);
     for (path, text) in &files {
-        let is_left = text.contains("invalidates(") || text.contains("tags =");
+        let is_left = text.contains("invalidates(") || text.contains("tags =") || text.contains("only =");
         ensure!(!is_left, "cannot remove the tags of {}", path.display());
     }
     Ok(files)
@@ -20,9 +20,14 @@ pub(super) fn line_without_tags(line: &str) -> String {
     if line.trim_start().starts_with("#[invalidates(") || line.contains(".invalidates_tag(") {
         return String::new();
     }
-    let Some((before, tags)) = line.split_once("tags = [") else { return line.to_owned() };
+    without_list(&without_list(line, "tags = ["), "only = [").replace("#[cached()]", "#[cached]")
+}
+
+/// Removes the option that begins with `start`.
+fn without_list(line: &str, start: &str) -> String {
+    let Some((before, tags)) = line.split_once(start) else { return line.to_owned() };
     let after = tags.split_once(']').map_or(tags, |(_, after)| after);
-    format!("{}{after}", before.trim_end_matches(", ")).replace("#[cached()]", "#[cached]")
+    format!("{}{after}", before.trim_end_matches(", "))
 }
 
 /// Removes `#[derive(HydraCacheEntity)]`, which gives tags to the values of a read.

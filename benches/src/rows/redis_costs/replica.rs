@@ -76,7 +76,7 @@ async fn article(source: &Source, id: u64) -> Article {
     source.article(id).await
 }
 
-#[cached(crate = ::hydracache, name = "redis.list", skip(source), tags = ["journal:{id}"], ttl = "5m")]
+#[cached(crate = ::hydracache, name = "redis.list", skip(source), only = ["journal:{id}"], ttl = "5m")]
 async fn list(source: &Source, id: u64, rows: u64) -> Arc<Vec<Article>> {
     Arc::new(source.list(id, rows).await)
 }

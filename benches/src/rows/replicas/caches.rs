@@ -9,17 +9,17 @@ use super::blog::{Blog, Blogger, Post, Read, Remark, Write};
 use crate::contestants::ours::runtime_with;
 use crate::redis_server::{Connection, TIMEOUT};
 
-#[cached(crate = ::hydracache, name = "blog.blogger", skip(blog), ttl = "5m")]
+#[cached(crate = ::hydracache, name = "blog.blogger", skip(blog), tags = ["blogger:{id}"], ttl = "5m")]
 async fn blogger(blog: &Blog, id: u64) -> Blogger {
     blog.blogger(id).await
 }
 
-#[cached(crate = ::hydracache, name = "blog.post", skip(blog), ttl = "5m")]
+#[cached(crate = ::hydracache, name = "blog.post", skip(blog), tags = ["post:{id}"], ttl = "5m")]
 async fn post(blog: &Blog, id: u64) -> Post {
     blog.post(id).await
 }
 
-#[cached(crate = ::hydracache, name = "blog.remarks", skip(blog), tags = ["discussion:{post}"], ttl = "5m")]
+#[cached(crate = ::hydracache, name = "blog.remarks", skip(blog), only = ["discussion:{post}"], ttl = "5m")]
 async fn remarks(blog: &Blog, post: u64) -> Vec<Remark> {
     blog.remarks(post).await
 }

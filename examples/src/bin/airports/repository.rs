@@ -109,7 +109,7 @@ impl Airports {
     /// Finds at most 20 airports by a prefix of their ICAO code, IATA code or name, in any case.
     ///
     /// Every result has the tag `names`, because a new name can add an airport to any result.
-    #[cached(receiver = skip, key = "search:{prefix.to_lowercase()}", tags = ["names"])]
+    #[cached(receiver = skip, key = "search:{prefix.to_lowercase()}", only = ["names"])]
     pub(crate) async fn search(&self, prefix: &str) -> Result<Vec<Airport>, sqlx::Error> {
         self.count();
         // The query gets only what the key has.

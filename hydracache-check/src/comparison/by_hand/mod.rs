@@ -24,7 +24,7 @@ pub(crate) enum Fix {
     AnyRow { read: FunctionId, entity: String },
     /// `all(path)` for the write.
     AllEntries { path: String },
-    /// A new tag for the read and the write. It is a wildcard, because any other tag would narrow a list.
+    /// A new tag for the read and the write.
     NewTag { read: FunctionId, tag: String },
 }
 

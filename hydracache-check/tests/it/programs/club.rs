@@ -23,7 +23,7 @@ fn session(id: i64) -> Option<Session> {
     query("select * from sessions where id = $1", id)
 }
 
-#[cached(tags = ["users", "users_of:{team}"])]
+#[cached(only = ["users", "users_of:{team}"])]
 fn members(team: i64) -> Vec<User> {
     query("select id, name from users where team_id = $1", team)
 }

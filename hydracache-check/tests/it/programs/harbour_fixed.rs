@@ -30,7 +30,7 @@ fn piers(ids: &[i64]) -> HashMap<i64, Option<String>> {
     query("select id, name from piers where id = any($1)", ids[0])
 }
 
-#[cached(ttl = "5m", tags = ["ship:*", "ships.rows"])]
+#[cached(ttl = "5m", tags = ["ships.rows"])]
 fn moored(pier: i64) -> Vec<Ship> {
     query("select id from ships where pier = $1", pier)
 }

@@ -13,7 +13,7 @@ struct Song {
     id: i64,
 }
 
-#[cached(tags = ["songs", "songs_of:{id}"])]
+#[cached(only = ["songs", "songs_of:{id}"])]
 fn playlist(id: i64) -> Vec<Song> {
     #[cfg(not(test))]
     app::load();

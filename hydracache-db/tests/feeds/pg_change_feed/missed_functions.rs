@@ -30,7 +30,7 @@ struct WholeAlbum {
     tracks: Vec<Track>,
 }
 
-#[cached]
+#[cached(only = ["album:{id}"])]
 fn whole_album(id: i32) -> WholeAlbum {
     WholeAlbum { id, tracks: Vec::new() }
 }
@@ -40,7 +40,7 @@ fn album_length(album: i32) -> u32 {
     1
 }
 
-#[cached(tags = ["album:{album}"])]
+#[cached(only = ["album:{album}"])]
 #[allow(clippy::unnecessary_wraps, reason = "it stands for a lookup")]
 fn last_track(album: i32) -> Option<Track> {
     Some(Track { id: 1, album_id: album })
@@ -55,7 +55,7 @@ fn track_count() -> u32 {
 mod right {
     use super::*;
 
-    #[cached(tags = ["album:{album}"])]
+    #[cached(only = ["album:{album}"])]
     pub(super) fn of_album(album: i32) -> Vec<Track> {
         vec![Track { id: 1, album_id: album }]
     }

@@ -26,17 +26,17 @@ async fn select<T>(pool: &PgPool, boat: i32, row: fn(i32) -> T) -> Vec<T> {
     ids.fetch_all(pool).await.unwrap().into_iter().map(row).collect()
 }
 
-#[cached(skip(pool), tags = ["boat:{boat}"])]
+#[cached(skip(pool), only = ["boat:{boat}"])]
 async fn crew(pool: &PgPool, boat: i32) -> Vec<Rower> {
     select(pool, boat, |id| Rower { id }).await
 }
 
-#[cached(skip(pool), tags = ["boat:{boat}"])]
+#[cached(skip(pool), only = ["boat:{boat}"])]
 async fn cards(pool: &PgPool, boat: i32) -> Vec<Card> {
     select(pool, boat, Card).await
 }
 
-#[cached(skip(pool), tags = ["boat:{boat}"])]
+#[cached(skip(pool), only = ["boat:{boat}"])]
 async fn cards_in_collection(pool: &PgPool, boat: i32) -> Vec<CardInCollection> {
     select(pool, boat, CardInCollection).await
 }

@@ -12,7 +12,7 @@ use crate::parsing::values::ungrouped;
 
 pub(crate) fn check(args: &Args, signature: &Signature, errors: &mut Errors) {
     let mut variables = signature.names();
-    let mut tags: Vec<&Expr> = args.inherited_tags.iter().collect();
+    let mut tags: Vec<&Expr> = args.inherited_tags.iter().chain(args.only.iter().flatten()).collect();
     match &args.tags {
         None => {}
         Some(Tags::List(list)) => tags.extend(list),

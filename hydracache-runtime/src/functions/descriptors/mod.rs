@@ -3,6 +3,7 @@
 //! | file | contains |
 //! |---|---|
 //! | `call_site.rs` | the descriptor of `#[cached]` |
+//! | `claims.rs` | its `only`, and the entities of its type |
 //! | `options.rs` | the values of its options |
 //! | `own_size.rs` | its `max_capacity` or `max_bytes` |
 //! | `function_state.rs` | what a runtime knows of such a function |
@@ -12,6 +13,7 @@
 //! | `declared_tag.rs` | a tag of an attribute: a template, or code that computes tags |
 
 pub(crate) mod call_site;
+mod claims;
 pub(crate) mod declared_tag;
 pub(crate) mod function_state;
 pub(crate) mod invalidator;

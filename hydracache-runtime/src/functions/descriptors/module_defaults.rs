@@ -34,7 +34,8 @@ static ALL: LazyLock<Vec<&'static ModuleDefaults>> = LazyLock::new(|| {
     all
 });
 
-/// The defaults that apply in a module. For each setting the innermost module wins.
+/// The defaults that apply in a module. The tags of all modules add up. For each other setting the innermost
+/// module wins.
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct Defaults {
     pub(crate) ttl: Option<(&'static str, Duration)>,
@@ -44,20 +45,24 @@ pub(crate) struct Defaults {
     pub(crate) lag: Option<Duration>,
 }
 
-/// The defaults that apply in the module with this path.
+/// The defaults that apply in the module with this path. Call it only once for each function, because it leaks
+/// the list of tags.
 pub(crate) fn of_module(module: &str) -> Defaults {
     let mut found = Defaults::default();
+    let mut tags = Vec::new();
     // Outer modules come first, so each inner one replaces what it sets.
     for defaults in ALL.iter().filter(|defaults| contains(defaults.module, module)) {
         found.ttl = defaults.ttl.or(found.ttl);
         found.independent = defaults.independent.or(found.independent);
         found.lag = defaults.lag.or(found.lag);
         found.cache = defaults.cache.or(found.cache);
-        if !defaults.tags.is_empty() {
-            found.tags = defaults.tags;
+        for &tag in defaults.tags {
+            if !tags.contains(&tag) {
+                tags.push(tag);
+            }
         }
     }
-    found
+    Defaults { tags: tags.leak(), ..found }
 }
 
 /// Whether the module `inner` is `outer` or lies inside it.

@@ -5,6 +5,7 @@
 //! | file | contains |
 //! |---|---|
 //! | `containers.rs` | the values in which the attribute finds entities, such as `Vec<User>` |
+//! | `in_types.rs` | the entities that a type holds or names, and the tags by which any of their rows counts |
 //! | `in_values.rs` | the tags that the entry of such a value gets |
 //! | `shown.rs` | the rows inside the fields of an entity, and their tags |
 //! | `fields.rs` | finds out at compile time which fields hold such rows |
@@ -12,6 +13,7 @@
 
 mod containers;
 pub(crate) mod fields;
+pub(crate) mod in_types;
 pub(crate) mod in_values;
 pub(crate) mod shown;
 pub(crate) mod value_view;

@@ -7,11 +7,13 @@
 //! | `warnings.rs` | rules that find functions which waste time or do not work |
 //! | `catch_up.rs` | the rule about the waits of `catch_up` |
 //! | `reach.rs` | whether a frequent write ends more entries than it must |
+//! | `lookup.rs` | the tags to advise for a function that seems to look up one row |
 //! | `parent.rs` | the tag to advise for the rows of one parent |
 //! | `audit.rs` | what the audits of all caches have found |
 
 mod audit;
 mod catch_up;
+mod lookup;
 mod parent;
 mod problems;
 mod reach;

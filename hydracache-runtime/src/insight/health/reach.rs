@@ -1,5 +1,6 @@
 //! Whether a write invalidates more entries of a function than it must, and what would help.
 
+use super::lookup::{CLAIM, Lookup};
 use super::parent::Parent;
 use crate::functions::descriptors::call_site::CallSite;
 use crate::functions::entity::EntityDescriptor;
@@ -9,6 +10,9 @@ use crate::insight::writes::invalidated_by::InvalidatedBy;
 /// Ends each advice to narrow a read. The page cannot see which other reads rely on the tags of a write.
 const SAFELY: &str = "Remove no tag from a write. Confirm the change with the audit's dry run. See \
                       `docs/reference/rows.md#narrow-a-list`";
+
+const FEWER_WRITES: &str = "If only some of these writes can change it, give those a tag, and put that into \
+                            `only` in place of the tags for any row";
 
 /// What one write invalidates.
 #[derive(Clone, Copy)]
@@ -23,7 +27,7 @@ pub(super) enum Reach {
         entity: &'static str,
         /// The tag of a struct that may show only a few rows, such as `user:*`.
         wildcard: Option<&'static str>,
-        parent: Option<Parent>,
+        narrowing: Option<Narrowing>,
         has_arguments: bool,
     },
     /// Each entry that contains a row of an entity, however narrow its other tags are.
@@ -34,10 +38,46 @@ pub(super) enum Reach {
     Function,
 }
 
+/// What would keep the entries of a function after the write of another row.
+#[derive(Clone, Copy)]
+pub(super) enum Narrowing {
+    Lookup(Lookup),
+    Parent(Parent),
+    /// The written rows are only inside the listed ones, which have this collection.
+    Collection(&'static str),
+}
+
+impl Narrowing {
+    /// `written` is the entity of the write.
+    fn of(site: &'static CallSite, written: &'static EntityDescriptor) -> Option<Self> {
+        let lookup = Lookup::of(site);
+        // The posts of a topic are chosen by that topic, although the write is that of an author.
+        let returned = site.entity().and_then(|own| entity_where(|entity| entity.entity() == own.name));
+        let rows = returned.filter(|_| site.contains_rows_of(written.entity())).unwrap_or(written);
+        match (lookup, Parent::of(rows, site), rows.collection()) {
+            (Some(lookup), ..) if lookup.is_declared() => Some(Self::Lookup(lookup)),
+            (_, Some(parent), _) => Some(Self::Parent(parent)),
+            (Some(lookup), ..) => Some(Self::Lookup(lookup)),
+            (.., Some(all)) if rows.entity() != written.entity() => Some(Self::Collection(all)),
+            _ => None,
+        }
+    }
+
+    fn advice(self, written: &str, by: &InvalidatedBy) -> String {
+        match self {
+            Self::Lookup(lookup) => lookup.advice(),
+            Self::Parent(parent) => parent.narrowing(by),
+            Self::Collection(all) => {
+                format!("If no `{written}` chooses its rows, write `only = [\"{all}\"]`. {CLAIM}")
+            }
+        }
+    }
+}
+
 impl Reach {
     /// Judges a write by its target, and by the entries of the function that it has invalidated.
     pub(super) fn of(by: &InvalidatedBy, site: &'static CallSite) -> Self {
-        let exact = Self::Exact { has_entities: site.entity().is_some() };
+        let exact = Self::Exact { has_entities: !site.type_entities().outer.is_empty() };
         match by.scope {
             "tag" => {}
             "key" => return exact,
@@ -45,12 +85,6 @@ impl Reach {
         }
         // A function without arguments has one entry, so no narrower tag could spare any.
         let has_arguments = site.key_template().contains('{') || by.ended.are_several_for_each_write();
-        // A trigger also invalidates the collection, and so each list of its rows, however narrow its tag is.
-        let can_narrow = |entity: &EntityDescriptor| {
-            let has_collection =
-                site.entity().is_some_and(|own| own.name == entity.entity() && own.collection.is_some());
-            has_arguments && !(by.is_trigger() && has_collection)
-        };
         let name = by.target.split_once(':').map(|(name, _)| name);
         let of_row = entity_where(|entity| name == Some(entity.entity()));
         let are_of_other_rows = by.ended.are_mostly_of_other_rows();
@@ -59,28 +93,29 @@ impl Reach {
             // The id in `post(post_id)` is no parent, so only a tag of the derive counts here.
             let parent =
                 of_row.and_then(|rows| Parent::of(rows, site)).filter(|parent| parent.has_tag_of_derive());
-            return Self::AnyRow { entity, wildcard: Some(wildcard), parent, has_arguments };
+            let narrowing = parent.map(Narrowing::Parent);
+            return Self::AnyRow { entity, wildcard: Some(wildcard), narrowing, has_arguments };
         }
         let of_collection = entity_where(|entity| {
-            entity.collection() == Some(&by.target)
-                && site.entity().is_some_and(|own| own.name == entity.entity())
+            entity.collection() == Some(&by.target) && site.contains_rows_of(entity.entity())
         });
-        if let Some(entity) = of_row.or(of_collection) {
-            let invalidates_other_rows = of_row.is_none() || are_of_other_rows;
-            if !invalidates_other_rows || !can_narrow(entity) {
+        if let Some(written) = of_row.or(of_collection) {
+            let entity = written.entity();
+            if of_row.is_some() && !are_of_other_rows {
                 return exact;
             }
-            if of_row.is_none() {
-                return Self::Collection {
-                    entity: entity.entity(),
-                    has_parent: Parent::of(entity, site).is_some(),
-                };
-            }
-            return Self::AnyRow {
-                entity: entity.entity(),
-                wildcard: None,
-                parent: Parent::of(entity, site),
-                has_arguments,
+            let narrowing = Narrowing::of(site, written);
+            let any_row = Self::AnyRow { entity, wildcard: None, narrowing, has_arguments };
+            // A trigger and a `DbCache` invalidate the collection for each row. That spares only single rows.
+            let is_by_collection = !by.is_attribute() && site.open_entities().contains(&entity);
+            let is_list_of_feed = by.is_trigger()
+                && site.entity().is_some_and(|own| own.name == entity && own.collection.is_some());
+            return match narrowing {
+                Some(Narrowing::Lookup(_)) if of_row.is_some() || is_by_collection => any_row,
+                Some(Narrowing::Collection(_)) if of_row.is_some() => any_row,
+                _ if !has_arguments || is_list_of_feed => exact,
+                _ if of_row.is_some() => any_row,
+                _ => Self::Collection { entity, has_parent: matches!(narrowing, Some(Narrowing::Parent(_))) },
             };
         }
         // The tag belongs to no entity. With a `:`, it probably contains an id.
@@ -93,13 +128,18 @@ impl Reach {
 
     /// The only entry of a function may be a summary, which each row changes.
     pub(super) fn may_be_exact(self) -> bool {
-        matches!(self, Self::Exact { .. } | Self::AnyRow { has_arguments: false, .. })
+        matches!(self, Self::Exact { .. } | Self::AnyRow { has_arguments: false, narrowing: None, .. })
+    }
+
+    /// Whether a declaration alone would keep entries that the writes of other rows invalidate.
+    pub(super) fn can_be_narrowed(self) -> bool {
+        matches!(self, Self::AnyRow { wildcard: None, narrowing: Some(_), .. })
     }
 
     /// Whether the advice names tags that would keep entries.
     pub(super) fn has_better_tags(self) -> bool {
         match self {
-            Self::AnyRow { wildcard, parent, .. } => wildcard.is_some() || parent.is_some(),
+            Self::AnyRow { wildcard, narrowing, .. } => wildcard.is_some() || narrowing.is_some(),
             Self::Collection { has_parent, .. } => has_parent,
             Self::SharedTag => true,
             Self::Exact { .. } | Self::Function => false,
@@ -124,17 +164,14 @@ impl Reach {
                  depends on, list those in `ignore_columns`"
             ),
             Self::Exact { has_entities: true } => format!(
-                "{invalidates}, before most entries are read again. If only some of these writes change the value, give this \
-                 function a tag that only those invalidate. {SAFELY}"
+                "{invalidates}, before most entries are read again. {FEWER_WRITES}. {CLAIM}. {SAFELY}"
             ),
-            Self::AnyRow { entity, wildcard, parent, .. } => {
-                let mut sentences =
-                    vec![invalidates, format!("A write to any `{entity}` invalidates all entries")];
+            Self::AnyRow { entity, wildcard, narrowing, .. } => {
+                let mut sentences = vec![format!("{invalidates}, and so all entries")];
                 sentences.extend(wildcard.map(|wildcard| deriving(entity, wildcard)));
-                sentences.extend(parent.map(|parent| parent.narrowing(by)));
+                sentences.extend(narrowing.map(|narrowing| narrowing.advice(entity, by)));
                 if !self.has_better_tags() {
-                    let advice = "If only some of these writes can change it, give it a tag that only those invalidate";
-                    sentences.push(advice.to_owned());
+                    sentences.push(format!("{FEWER_WRITES}. {CLAIM}"));
                 }
                 sentences.push(SAFELY.to_owned());
                 sentences.join(". ")
@@ -188,9 +225,9 @@ fn is_struct(type_name: &str) -> bool {
 fn deriving(entity: &str, wildcard: &str) -> String {
     format!(
         "If it shows particular rows, derive the entity for them: give their struct the row's id and \
-         `entity = \"{entity}\"`, return it directly or inside another entity, and remove `{wildcard}`. \
-         Keep that tag if a write to another row can change the result, as in a list of these rows, a filter \
-         or a ranking"
+         `entity = \"{entity}\"`, return it directly or inside an entity that is looked up by its id, and \
+         remove `{wildcard}`. Keep that tag if a write to another row can change the result, as in a list of \
+         these rows, a filter or a ranking"
     )
 }
 

@@ -270,10 +270,15 @@ fn invalidated_often(facts: &Facts<'_>) -> Option<Warning> {
     let is_frequent = facts.invalidated_by.iter().any(|by| by.per_minute >= 1.0 && by.entries_ended > 0);
     let misses_often = totals.misses * 5 >= totals.calls;
     let is_main_reason = facts.missed_by_invalidation() * 2 >= totals.misses;
-    if totals.calls < FEWEST_CALLS || !is_frequent || !misses_often || !is_main_reason {
+    if totals.calls < FEWEST_CALLS || !is_frequent || !is_main_reason {
         return None;
     }
     let reach = Reach::of(by, facts.subject.site()?);
+    // Most loads are needless then, even if most calls hit.
+    let has_needless_loads = reach.can_be_narrowed() && by.entries_ended >= FEWEST_CALLS;
+    if !misses_often && !has_needless_loads {
+        return None;
+    }
     // Such misses are the price of right answers, and nothing to mend while the cache still helps.
     if reach.may_be_exact() && totals.misses * 2 <= totals.calls {
         return None;
@@ -282,7 +287,8 @@ fn invalidated_often(facts: &Facts<'_>) -> Option<Warning> {
     let rate = writes_per_minute(facts.invalidated_by);
     let text = format!("Invalidated {rate:.0} times a minute; entries live {lives}");
     let cure = reach.cure(by);
-    Some(facts.warning(Severity::Warning, "invalidated_often", text, cure))
+    let severity = if misses_often { Severity::Warning } else { Severity::Hint };
+    Some(facts.warning(severity, "invalidated_often", text, cure))
 }
 
 /// Invalidations cause most reloads, and most reloads bring the same value again. That can happen at a high

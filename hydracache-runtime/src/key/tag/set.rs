@@ -41,8 +41,8 @@ impl TagSet {
     }
 }
 
-/// Ignores the reserved tags that [`entity_tags`](crate::entity_tags) adds for a list, and for rows inside an
-/// entity.
+/// Ignores the reserved tags that [`entity_tags`](crate::entity_tags) adds for any row, and for rows inside
+/// an entity.
 impl PartialEq for TagSet {
     fn eq(&self, other: &Self) -> bool {
         let is_given = |tag: &&Tag| Reserved::of(tag.as_str()).is_none_or(Reserved::is_compared);

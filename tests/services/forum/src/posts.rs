@@ -12,7 +12,7 @@ pub struct Post {
     pub author: User,
 }
 
-#[cached(skip(db), tags = ["posts", "posts_of:{topic}"])]
+#[cached(skip(db), only = ["posts", "posts_of:{topic}"])]
 pub async fn posts_of(db: &SqlitePool, topic: i64) -> Result<Vec<Post>> {
     let select = query_as(
         "select p.id, p.body, u.id, u.name

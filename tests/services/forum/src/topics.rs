@@ -9,7 +9,7 @@ pub struct Topic {
     pub title: String,
 }
 
-#[cached(skip(db), tags = ["topics", "topics_of:{board}"])]
+#[cached(skip(db), only = ["topics", "topics_of:{board}"])]
 pub async fn topics_of(db: &SqlitePool, board: i64) -> Result<Vec<Topic>> {
     let select = query_as("select id, title from topics where board_id = $1 order by id").bind(board);
     Ok(select.fetch_all(db).await?.into_iter().map(|(id, title)| Topic { id, title }).collect())

@@ -15,7 +15,7 @@ pub async fn user(db: &SqlitePool, id: i64) -> Result<Option<User>> {
     Ok(row.map(|(id, name)| User { id, name }))
 }
 
-#[cached(skip(db), tags = ["users"])]
+#[cached(skip(db), only = [])]
 pub async fn by_email(db: &SqlitePool, email: &str) -> Result<Option<User>> {
     let row = query_as("select id, name from users where email = $1").bind(email).fetch_optional(db).await?;
     Ok(row.map(|(id, name)| User { id, name }))

@@ -21,7 +21,7 @@ pub struct Retitle {
     pub title: String,
 }
 
-#[cached(skip(conn), tags = ["books", "books_of:{author}"])]
+#[cached(skip(conn), only = ["books", "books_of:{author}"])]
 pub fn works(conn: &mut SqliteConnection, author: i32) -> QueryResult<Vec<Book>> {
     books::table.filter(books::author_id.eq(author)).load(conn)
 }

@@ -5,7 +5,7 @@ use hydracache::{cached, invalidates};
 
 use crate::schema::{books, loans};
 
-#[cached(skip(conn), tags = ["loans", "loans_of:{book}"])]
+#[cached(skip(conn), only = ["loans", "loans_of:{book}"])]
 pub fn borrowers(conn: &mut SqliteConnection, book: i32) -> QueryResult<Vec<Option<i32>>> {
     loans::table.filter(loans::book_id.eq(book)).select(loans::member_id).load(conn)
 }

@@ -87,7 +87,7 @@ async fn each_writer_of_a_member_ends_each_read() {
     assert_eq!(loads(&db).await, expected, "other rows end nothing");
 }
 
-#[cached]
+#[cached(tags = ["member:{id}"])]
 fn member(id: u64) -> Member {
     Member(id)
 }

@@ -13,17 +13,17 @@ struct Ticket(#[hydracache(id)] u64);
 #[derive(Debug, Clone)]
 struct NotFound;
 
-#[cached(tags = ["ticket:{id}"], errors = "1h")]
+#[cached(only = ["ticket:{id}"], errors = "1h")]
 fn remembered(id: u64) -> Result<Ticket, NotFound> {
     Err(NotFound)
 }
 
-#[cached(tags = ["ticket:{id}"], when = is_cached)]
+#[cached(only = ["ticket:{id}"], when = is_cached)]
 fn required(id: u64, is_cached: bool) -> Result<Ticket, NotFound> {
     Err(NotFound)
 }
 
-#[cached(tags = ["ticket:{ids}"], bulk = ids)]
+#[cached(only = ["ticket:{ids}"], bulk = ids)]
 fn in_bulk(ids: &[u64]) -> Result<HashMap<u64, Ticket>, NotFound> {
     Err(NotFound)
 }

@@ -67,7 +67,7 @@ struct Anthology {
     by_hand: Option<ByHand>,
 }
 
-#[cached]
+#[cached(only = [])]
 fn anthology() -> Anthology {
     static NAMED: [Author; 1] = [author(5)];
     Anthology {
@@ -109,12 +109,12 @@ async fn each_shown_row_ends_the_value_and_no_other_does() {
     assert!(anthology::peek().is_some(), "the write of another row spares it");
 }
 
-#[cached]
+#[cached(tags = ["author:{id}"])]
 fn one_author(id: u64) -> Author {
     author(id)
 }
 
-#[cached(tags = |page| entity_tags(&page.0).entity("shelf", 1))]
+#[cached(only = ["shelf:1"], tags = |page| entity_tags(&page.0))]
 fn narrow_page() -> (Vec<Novel>,) {
     (vec![novel(1)],)
 }
@@ -148,9 +148,9 @@ async fn the_rows_and_lists_of_a_db_cache_have_them_too() {
     };
     assert_eq!(read().await, 3);
     db.invalidate_entity::<Author>(2).await.unwrap();
-    assert_eq!(read().await, 3);
+    assert_eq!(read().await, 4, "any author may change the list");
     db.invalidate_entity::<Author>(1).await.unwrap();
-    assert_eq!(read().await, 6);
+    assert_eq!(read().await, 7);
 }
 
 #[derive(HydraCacheEntity)]
@@ -162,7 +162,7 @@ struct Reply {
 }
 
 /// Each reply quotes the one before twice, so there are 2 ^ `depth` paths to the first.
-#[cached]
+#[cached(only = [])]
 fn thread(depth: u64) -> Arc<Reply> {
     let mut last = Reply { id: 0, quoted: Vec::new() };
     for id in 1..=depth {
@@ -209,7 +209,7 @@ struct Scan(#[hydracache(id)] u64, Author, [u8]);
 #[hydracache(entity = "submission")]
 struct Submission(#[hydracache(id)] u64, Arc<Draft<[u8]>>);
 
-#[cached]
+#[cached(only = [])]
 fn submission() -> Submission {
     Submission(1, Arc::new(Draft(2, author(3), [0_u8; 4])))
 }

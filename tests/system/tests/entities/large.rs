@@ -9,7 +9,7 @@ use crate::inside::ends;
 struct Part(#[hydracache(id)] u32);
 
 /// All lists have the same rows, except their last one.
-#[cached(tags = ["depot:1"])]
+#[cached(only = ["depot:1"])]
 fn parts(list: u32, rows: u32) -> Vec<Part> {
     (0..rows).chain([rows + list]).map(Part).collect()
 }

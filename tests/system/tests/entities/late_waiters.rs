@@ -77,7 +77,7 @@ async fn find(id: u64) -> Option<Plain> {
     if version > 0 { Some(Plain { id, version }) } else { None }
 }
 
-#[cached(tags = ["songs", "songs_of:{id}"])]
+#[cached(only = ["songs", "songs_of:{id}"])]
 async fn list(id: u64) -> Vec<Song> {
     vec![query(id).await]
 }
@@ -118,12 +118,12 @@ async fn in_batch(ids: Vec<u64>) -> HashMap<u64, Single> {
     HashMap::from([(ids[0], Single { id: ids[0], song: query(ids[0]).await })])
 }
 
-#[cached(memory_only, tags = ["songs", "songs_of:{id}"])]
+#[cached(memory_only, only = ["songs", "songs_of:{id}"])]
 async fn in_memory(id: u64) -> Vec<Song> {
     vec![query(id).await]
 }
 
-#[cached(tags = ["songs", "songs_of:{id}"])]
+#[cached(only = ["songs", "songs_of:{id}"])]
 fn blocking(id: u64) -> Vec<Song> {
     let table = table(id);
     let version = table.source.read().version;

@@ -4,12 +4,16 @@
 mod advice;
 mod any_row;
 mod errors;
+mod five_rules;
 mod inside;
 mod large;
 mod late_waiters;
+mod lookups;
+mod named_types;
 mod nested;
 mod not_found;
 mod on_tiers;
+mod queries;
 mod search;
 mod several_types;
 mod untracked;
@@ -23,7 +27,7 @@ use serde::{Deserialize, Serialize};
 #[hydracache(entity = "user", collection = "users", id = u64)]
 struct User;
 
-#[cached(tags = [User::entity_tag(&id)])]
+#[cached(only = [User::entity_tag(&id)])]
 fn user(id: u64) -> User {
     User
 }

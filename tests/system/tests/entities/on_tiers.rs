@@ -148,7 +148,7 @@ async fn an_absence_and_its_caller_are_shared_while_nothing_is_written() {
 
 #[tokio::test]
 async fn a_list_is_stored_beside_unrelated_writes() {
-    #[cached(skip(pair), tags = ["shelf:1"])]
+    #[cached(skip(pair), only = ["shelf:1"])]
     async fn shelf(pair: &Pair) -> Vec<Book> {
         for cart in 0..20 {
             pair.processes[1].default_cache().invalidate_tag(format!("cart:{cart}")).await.unwrap();

@@ -25,32 +25,32 @@ struct Badge(#[hydracache(id)] u64);
 #[hydracache(entity = "cabin")]
 struct Cabin(#[hydracache(id)] u64, Badge);
 
-#[cached]
+#[cached(tags = ["sailor:1"])]
 fn officer() -> Officer {
     Officer(1)
 }
 
-#[cached]
+#[cached(tags = ["cabin:1"])]
 fn cabin() -> Cabin {
     Cabin(1, Badge(1))
 }
 
-#[cached(tags = ["sailor:1"])]
+#[cached(only = ["sailor:1"])]
 fn absent() -> Option<Badge> {
     None
 }
 
-#[cached(tags = ["sailor:{ids}"], bulk = ids, none = "cache")]
+#[cached(only = ["sailor:{ids}"], bulk = ids, none = "cache")]
 fn absent_in_bulk(ids: &[u64]) -> HashMap<u64, Badge> {
     HashMap::new()
 }
 
-#[cached(tags = ["sailor:1"], errors = "1h")]
+#[cached(only = ["sailor:1"], errors = "1h")]
 fn failing() -> Result<Badge, &'static str> {
     Err("not found")
 }
 
-#[cached(tags = |page| entity_tags(&page.0).entity("ship", 1))]
+#[cached(only = ["ship:1"], tags = |page| entity_tags(&page.0))]
 fn narrow_page() -> (Vec<Badge>,) {
     (vec![Badge(1)],)
 }

@@ -31,7 +31,7 @@ struct Receipt {
     signatures: [Signature; 2],
 }
 
-#[cached]
+#[cached(only = [])]
 fn receipt() -> Receipt {
     let signatures = [Signature::Current(Clerk(2)), Signature::Archived(Clerk(3))];
     Receipt { id: 1, shift: Shift(1, Clerk(1)), signatures }
@@ -50,13 +50,13 @@ fn save(id: u64) {
     cache().invalidate_tag(format!("clerk:{id}")).fire();
 }
 
-#[cached(skip(meanwhile))]
+#[cached(skip(meanwhile), only = [])]
 fn shift(meanwhile: &dyn Fn()) -> Shift {
     meanwhile();
     Shift(1, Clerk(1))
 }
 
-#[cached(bulk = ids)]
+#[cached(bulk = ids, tags = ["shift:{ids}"])]
 fn shifts(ids: &[u64]) -> HashMap<u64, Shift> {
     save(2);
     ids.iter().map(|&id| (id, Shift(id, Clerk(id)))).collect()

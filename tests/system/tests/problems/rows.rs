@@ -56,25 +56,6 @@ pub(crate) async fn serialized_row(cured: bool) -> Runtime {
     check(cured, || planted_answer().lodgers[0].id, || answer().lodgers[0].id)
 }
 
-pub(crate) async fn list_in_entity(cured: bool) -> Runtime {
-    #[derive(Clone, HydraCacheEntity)]
-    #[hydracache(entity = "floor")]
-    struct Floor {
-        #[hydracache(id)]
-        id: u64,
-        lodgers: Vec<Lodger>,
-    }
-    #[cached]
-    fn planted_floor() -> Floor {
-        Floor { id: 1, lodgers: vec![latest()] }
-    }
-    #[cached(tags = ["lodger:*"])]
-    fn floor() -> Floor {
-        Floor { id: 1, lodgers: vec![latest()] }
-    }
-    check(cured, || planted_floor().lodgers[0].id, || floor().lodgers[0].id)
-}
-
 pub(crate) async fn misspelled_any_row(cured: bool) -> Runtime {
     #[cached(tags = ["lodgers:*"])]
     fn planted_occupancy() -> u64 {
@@ -98,7 +79,7 @@ pub(crate) async fn any_row_without_collection(cured: bool) -> Runtime {
     #[derive(Clone, HydraCacheEntity)]
     #[hydracache(entity = "sheet", collection = "sheets")]
     struct Sheet(#[hydracache(id)] u64);
-    #[cached]
+    #[cached(only = [])]
     fn towel() -> Towel {
         Towel(read())
     }
@@ -126,7 +107,7 @@ pub(crate) async fn wide_write_of_shown_rows(cured: bool) -> Runtime {
     #[derive(Clone, HydraCacheEntity)]
     #[hydracache(entity = "dish")]
     struct Dish(#[hydracache(id)] u64, Cook);
-    #[cached]
+    #[cached(tags = ["dish:1"])]
     fn dish() -> Dish {
         Dish(1, Cook(1))
     }
@@ -152,45 +133,39 @@ fn beds() -> u64 {
 }
 
 pub(crate) async fn page_with_a_setting(cured: bool) -> Runtime {
+    #[derive(Debug, Clone)]
+    struct Register(Lodger, u64);
     #[cached]
-    fn planted_register() -> (Lodger, u64) {
-        (latest(), beds())
+    fn planted_register() -> Register {
+        Register(latest(), beds())
     }
     #[cached(tags = ["lodger:*"])]
-    fn register() -> (Lodger, u64) {
-        (latest(), beds())
+    fn register() -> Register {
+        Register(latest(), beds())
     }
-    check(cured, || planted_register().0.id, || register().0.id)
-}
-
-pub(crate) async fn count_with_a_setting(cured: bool) -> Runtime {
-    #[cached(tags = ["lodgers"])]
-    fn planted_taken_beds() -> u64 {
-        read().min(beds())
-    }
-    #[cached(tags = ["lodger:*"])]
-    fn taken_beds() -> u64 {
-        read().min(beds())
-    }
-    check(cured, planted_taken_beds, taken_beds)
+    check(cured, || planted_register().0.id, || register().0.id.min(register().1))
 }
 
 /// Without `Debug` or `Serialize`, only the type can show the rows.
 pub(crate) async fn opaque_page_with_a_setting(cured: bool) -> Runtime {
     #[derive(Clone)]
     struct Opaque<T>(T, u64);
-    #[cached]
+    #[cached(only = ["lodger_book"])]
     fn planted_guest_book() -> Opaque<Lodger> {
         Opaque(latest(), beds())
     }
-    #[cached(tags = ["lodger:*"])]
+    #[cached(only = ["lodger_book"], tags = |book| hydracache::entity_tags(&book.0))]
     fn guest_book() -> Opaque<Lodger> {
         Opaque(latest(), beds())
     }
+    #[invalidates(tags = ["lodger_book"])]
+    fn replace_book() {}
     let first_id = |Opaque(lodger, beds): Opaque<Lodger>| lodger.id.min(beds);
     let runtime = installed(local());
     let call = || first_id(if cured { guest_book() } else { planted_guest_book() });
-    assert_eq!(is_reached(call, || check_in(read())), cured);
+    let listed = call();
+    assert_eq!(is_reached(call, || check_in(listed)), cured);
+    assert!(is_reached(call, replace_book));
     runtime
 }
 
@@ -201,12 +176,12 @@ pub(crate) async fn loader_saves_inner_row(cured: bool) -> Runtime {
     #[derive(Debug, Clone, HydraCacheEntity)]
     #[hydracache(entity = "visit")]
     struct Visit(#[hydracache(id)] u64, #[hydracache(untracked)] Lodger);
-    #[cached]
+    #[cached(only = [])]
     fn stay() -> Stay {
         check_in(7);
         Stay(1, Lodger { id: 7 })
     }
-    #[cached]
+    #[cached(only = [])]
     fn visit() -> Visit {
         check_in(7);
         Visit(1, Lodger { id: 7 })
@@ -276,7 +251,7 @@ fn run_right_programs() {
 /// Its first value has called no function that returns a lodger, but each later one does.
 fn read_a_page_that_begins_empty() {
     #[derive(Debug, Clone)]
-    struct Page<T>(Vec<T>);
+    struct Page(Vec<Lodger>);
     #[cached]
     fn lodger(id: u64) -> Lodger {
         Lodger { id }
@@ -286,7 +261,7 @@ fn read_a_page_that_begins_empty() {
         (0..wing).collect()
     }
     #[cached]
-    fn lodgers_in(wing: u64) -> Page<Lodger> {
+    fn lodgers_in(wing: u64) -> Page {
         Page(ids_in(wing).into_iter().map(lodger).collect())
     }
 

@@ -77,16 +77,18 @@ pub(crate) async fn hidden_entity(cured: bool) -> Runtime {
     fn rows() -> Page<User> {
         Page { items: vec![User { id: 7, role: read() }] }
     }
-    #[cached(tags = ["users"])]
+    #[cached(only = ["staff:new"])]
     fn planted_page() -> Page<User> {
         rows()
     }
-    #[cached(tags = ["user:*"])]
+    #[cached(only = ["staff:new"], tags = |page| hydracache::entity_tags(&page.items))]
     fn page() -> Page<User> {
         rows()
     }
+    #[invalidates(tags = ["staff:new", "staff"])]
+    fn recruit() {}
     /// Right as it is, because the write names its tag.
-    #[cached(tags = ["staff"])]
+    #[cached(only = ["staff"])]
     fn staff() -> Page<User> {
         rows()
     }
@@ -95,28 +97,28 @@ pub(crate) async fn hidden_entity(cured: bool) -> Runtime {
 
     let (runtime, call) = (installed(local()), if cured { page } else { planted_page });
     assert_eq!(is_reached(|| call().items[0].role, || promote(7)), cured);
-    assert_eq!(is_reached(|| call().items[0].role, || promote(8)), cured, "a row may enter the page");
+    assert!(is_reached(|| call().items[0].role, recruit));
     assert!(is_reached(|| staff().items[0].role, || promote(7)));
     runtime
 }
 
-pub(crate) async fn unreached_summary(cured: bool) -> Runtime {
+pub(crate) async fn unwritten_tag(cured: bool) -> Runtime {
     #[derive(HydraCacheEntity)]
     #[hydracache(entity = "sale", collection = "sales")]
     struct Sale(#[hydracache(id)] u64);
-    #[cached(tags = ["sales"])]
-    fn planted_total() -> u64 {
+    #[cached(only = ["sales", "sales_at:{till}"])]
+    fn planted_total(till: u8) -> u64 {
         read()
     }
-    #[cached(tags = ["sale:*"])]
-    fn total() -> u64 {
+    #[cached(only = ["sales", "sales_of:{till}"])]
+    fn total(till: u8) -> u64 {
         read()
     }
-    #[invalidates(tags = ["sale:{id}"])]
-    fn sell(id: u64) {}
+    #[invalidates(tags = ["sale:{id}", "sales_of:{till}"])]
+    fn sell(id: u64, till: u8) {}
 
     let (runtime, call) = (installed(local()), if cured { total } else { planted_total });
-    assert_eq!(is_reached(call, || sell(Sale(7).0)), cured);
+    assert_eq!(is_reached(|| call(1), || sell(Sale(7).0, 1)), cured);
     runtime
 }
 
@@ -133,7 +135,7 @@ pub(crate) async fn wide_write(cured: bool) -> Runtime {
     fn list() -> Vec<Post> {
         vec![Post(read())]
     }
-    #[cached(tags = ["topic:{topic}"])]
+    #[cached(only = ["topic:{topic}"])]
     fn of_topic(topic: u8) -> Vec<Post> {
         vec![Post(read())]
     }
@@ -147,11 +149,11 @@ pub(crate) async fn wide_write(cured: bool) -> Runtime {
     }
     #[invalidates(tags = ["post:{id}", "posts"])]
     fn planted_insert(id: u64) {}
-    #[invalidates(all(count), all(of_topic), all(newest), tags = ["post:{id}"])]
+    #[invalidates(tags = ["post:{id}", "topic:1"])]
     fn insert(id: u64) {}
 
     let (runtime, write) = (installed(local()), if cured { insert } else { planted_insert });
-    assert!(runtime.problems().concat().contains("`all(newest)`"));
+    assert!(runtime.problems().concat().contains("`of_topic`"));
     post(0);
     let calls: [fn() -> u64; 4] = [|| list()[0].0, || of_topic(1)[0].0, count, || newest().0];
     assert_eq!(calls.map(|call| is_reached(call, || write(read()))), [true; 4]);

@@ -52,19 +52,22 @@ async fn until(feed: &FollowerHandle, is_done: impl Fn() -> bool) {
 async fn a_tag_that_a_trigger_or_manual_code_invalidates_is_not_misspelled() {
     #[cached(tags = ["gate:*", "gale:*", "gamme:*"])]
     fn planted_visitors() {}
+    #[cached(only = ["lodgers", "gate:{game}"])]
+    fn planted_stewards(game: i32) {}
 
     let Some(url) = postgres() else { return };
     let runtime = builder().expect_tag("gale:*").install().unwrap();
-    let reported =
-        || ["`gate:*`", "`gale:*`", "`gamme:*`"].map(|tag| runtime.problems().concat().contains(tag));
-    assert_eq!(reported(), [true, false, true]);
+    let tags = ["`gate:*`", "`gale:*`", "`gamme:*`", "`gate:{game}`"];
+    let reported = || tags.map(|tag| runtime.problems().concat().contains(tag));
+    assert_eq!(reported(), [true, false, true, true]);
     with_feed(&url, &runtime, table_triggers("gates", "gate:{game}").unwrap(), async |pool, feed| {
         planted_visitors();
+        planted_stewards(1);
         pool.execute("insert into gates values (1)").await.unwrap();
         feed.caught_up().await.unwrap();
-        assert_eq!(planted_visitors::peek(), None);
+        assert_eq!([planted_visitors::peek(), planted_stewards::peek(1)], [None; 2]);
         until(feed, || !reported()[0]).await;
-        assert_eq!(reported(), [false, false, true]);
+        assert_eq!(reported(), [false, false, true, false]);
     })
     .await;
 }
@@ -74,7 +77,7 @@ async fn a_narrow_list_of_a_type_without_the_collection_needs_its_tag_from_the_t
     #[derive(Clone, HydraCacheEntity)]
     #[hydracache(entity = "game")]
     struct Fixture(#[hydracache(id)] i32);
-    #[cached(tags = ["league:{league}"])]
+    #[cached(only = ["league:{league}"])]
     fn fixtures(league: i32) -> Vec<Fixture> {
         vec![Fixture(0)]
     }
@@ -109,7 +112,7 @@ async fn advice(url: &str, triggers: Triggers, read: fn(i32)) -> Cures {
 async fn the_page_reports_a_trigger_that_invalidates_too_much() {
     #[cached(tags = ["game:*"])]
     fn wide(league: i32) {}
-    #[cached(tags = ["league:{league}"])]
+    #[cached(only = ["league:{league}"])]
     fn narrow(league: i32) {}
 
     let Some(url) = postgres() else { return };
@@ -117,7 +120,7 @@ async fn the_page_reports_a_trigger_that_invalidates_too_much() {
     let after = advice(&url, triggers::<Game>().unwrap().with_tag("league:{league}").unwrap(), narrow).await;
     assert_cured(
         "invalidated_often",
-        "`league:{league}` instead, and add it to the triggers",
+        r#"`only = ["league:{league}"]`, and add it to the triggers"#,
         [&before, &after],
     );
 }

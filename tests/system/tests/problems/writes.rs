@@ -5,11 +5,11 @@ use hydracache::prelude::*;
 use crate::process::{installed, local};
 use crate::setup::{is_reached, read};
 
-#[derive(Clone, HydraCacheEntity)]
+#[derive(Debug, Clone, HydraCacheEntity)]
 #[hydracache(entity = "buyer", collection = "buyers")]
 struct Buyer(#[hydracache(id)] u64, u64);
 
-#[cached]
+#[cached(tags = ["buyer:{id}"])]
 fn buyer(id: u64) -> Buyer {
     Buyer(id, read())
 }
@@ -48,7 +48,7 @@ pub(crate) async fn composite_id(cured: bool) -> Runtime {
     #[derive(Clone, HydraCacheEntity)]
     #[hydracache(entity = "seat")]
     struct Seat(#[hydracache(id)] (u8, u8), u64);
-    #[cached]
+    #[cached(only = [])]
     fn best_seat() -> Seat {
         Seat((1, 2), read())
     }
@@ -68,7 +68,7 @@ fn a_tag_for_a_pair_of_rows_works() -> bool {
     #[derive(Clone, HydraCacheEntity)]
     #[hydracache(entity = "courier")]
     struct Courier(#[hydracache(id)] u64);
-    #[cached]
+    #[cached(only = [])]
     fn courier(id: u64) -> Courier {
         Courier(id)
     }
@@ -80,35 +80,6 @@ fn a_tag_for_a_pair_of_rows_works() -> bool {
     fn rate(viewer: u64, id: u64) {}
 
     is_reached(|| rating(1, courier(7).0), || rate(1, 7))
-}
-
-mod archive {
-    pub(super) struct Buyers;
-
-    #[hydracache::cached_impl]
-    impl Buyers {
-        #[hydracache::cached(name = "archive.total", tags = ["buyers"])]
-        pub(super) fn total() -> u64 {
-            super::read()
-        }
-    }
-}
-
-/// The target is imported under another name, and a nearer type has a method with its name.
-fn a_target_behind_an_alias_works() -> bool {
-    use self::archive::Buyers as Archived;
-    struct Stock;
-    #[hydracache::cached_impl]
-    impl Stock {
-        #[hydracache::cached(name = "stock.total")]
-        fn total() -> u64 {
-            7
-        }
-    }
-    #[invalidates(all(Archived::total), tags = ["buyer:{id}"])]
-    fn retire(id: u64) {}
-
-    is_reached(Archived::total, || retire(Stock::total()))
 }
 
 pub(crate) async fn tenant_before_id(cured: bool) -> Runtime {
@@ -133,48 +104,16 @@ pub(crate) async fn tenant_before_id(cured: bool) -> Runtime {
     runtime
 }
 
-pub(crate) async fn join(cured: bool) -> Runtime {
-    #[derive(Clone, HydraCacheEntity)]
-    #[hydracache(entity = "review", collection = "reviews")]
-    struct Review(#[hydracache(id)] u64);
-    #[cached(tags = ["reviews", "buyers"])]
-    fn planted_visible() -> Vec<Review> {
-        vec![Review(read())]
-    }
-    #[cached(tags = ["reviews", "buyer:*"])]
-    fn visible() -> Vec<Review> {
-        vec![Review(read())]
-    }
-    /// Right as it is: only an insert changes it, and the insert lists it.
-    #[cached(tags = ["buyers"])]
-    fn count() -> u64 {
-        read()
-    }
-    #[invalidates(all(count), tags = ["buyer:{id}"])]
-    fn sign_up(id: u64) {}
-    #[invalidates(tags = ["review:{id}", "buyer:{author}"])]
-    fn review(id: u64, author: u64) {}
-    #[invalidates(tags = ["buyers"])]
-    fn import() {}
-
-    let runtime = installed(local());
-    let list = if cured { visible } else { planted_visible };
-    assert!(is_reached(|| list()[0].0, || review(1, 7)));
-    assert!(is_reached(|| list()[0].0, import));
-    assert_eq!(is_reached(|| list()[0].0, || block(7)), cured);
-    assert!(is_reached(count, || sign_up(8)));
-    assert!(a_target_behind_an_alias_works());
-    runtime
-}
-
 pub(crate) async fn rows_under_a_longer_tag(cured: bool) -> Runtime {
+    #[derive(Debug, Clone)]
+    struct Friends(Buyer);
     #[cached(tags = ["buyer:{id}:friends"])]
-    fn planted_friends(id: u64) -> (Buyer, usize) {
-        (Buyer(8, read()), 1)
+    fn planted_friends(id: u64) -> Friends {
+        Friends(Buyer(8, read()))
     }
     #[cached(tags = ["buyer:{id}:friends", "buyer:*"])]
-    fn friends(id: u64) -> (Buyer, usize) {
-        (Buyer(8, read()), 1)
+    fn friends(id: u64) -> Friends {
+        Friends(Buyer(8, read()))
     }
 
     let runtime = installed(local());

@@ -62,7 +62,7 @@ struct Shirt {
     wearer: Box<Player>,
 }
 
-/// Its list belongs to it, so the write of a new member names it.
+/// Its read claims that the write of a new member invalidates it.
 #[derive(Clone, PartialEq, Serialize, Deserialize, HydraCacheEntity)]
 #[hydracache(entity = "roster")]
 struct Roster {
@@ -149,7 +149,7 @@ async fn list_of_collection(team: u64) -> Vec<Player> {
     select_team(team).await
 }
 
-#[cached(tags = ["squad:{team}"])]
+#[cached(only = ["squad:{team}"])]
 async fn narrow_list(team: u64) -> Vec<Player> {
     select_team(team).await
 }
@@ -226,7 +226,7 @@ async fn shirt(id: u64) -> Result<Shirt, NotFound> {
     select(id).await.map(shirt_of).ok_or(NotFound)
 }
 
-#[cached(name = "players.roster", loader)]
+#[cached(name = "players.roster", only = ["roster:{id}"], loader)]
 async fn roster(id: u64) -> Roster {
     Roster { id, shirts: select_team(id).await.into_iter().map(shirt_of).collect() }
 }

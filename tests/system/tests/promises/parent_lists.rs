@@ -42,7 +42,7 @@ async fn select(db: &SqlitePool, project: i64) -> Vec<Ticket> {
     rows.into_iter().map(|(id, version)| Ticket { id, project, version }).collect()
 }
 
-#[cached(skip(db), tags = ["tickets", "tickets_of:{project}"])]
+#[cached(skip(db), only = ["tickets", "tickets_of:{project}"])]
 async fn whole(db: &SqlitePool, project: i64) -> Vec<Ticket> {
     select(db, project).await
 }
@@ -53,7 +53,7 @@ async fn not_narrowed(db: &SqlitePool, project: i64) -> Vec<Ticket> {
 }
 
 /// A list with a limit: the ticket that was written last.
-#[cached(skip(db), tags = ["tickets", "tickets_of:{project}"])]
+#[cached(skip(db), only = ["tickets", "tickets_of:{project}"])]
 async fn latest(db: &SqlitePool, project: i64) -> Vec<Ticket> {
     select(db, project).await.into_iter().max_by_key(|ticket| ticket.version).into_iter().collect()
 }

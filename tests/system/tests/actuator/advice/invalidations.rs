@@ -56,7 +56,7 @@ fn open_list(payer: u64) -> Vec<Bill> {
     vec![Bill { id: payer, payer }]
 }
 
-#[cached(tags = ["bills", "payer:{payer}"])]
+#[cached(only = ["bills", "payer:{payer}"])]
 fn narrow_list(payer: u64) -> Vec<Bill> {
     vec![Bill { id: payer, payer }]
 }
@@ -81,7 +81,11 @@ async fn with_lists(list: fn(u64) -> Vec<Bill>) -> Cures {
 #[tokio::test]
 async fn lists_that_any_row_ends_are_cured_by_the_tag_of_the_derive() {
     let (before, after) = (with_lists(open_list).await, with_lists(narrow_list).await);
-    assert_cured("invalidated_often", "tag it `bills` and `payer:{payer}`", [&before, &after]);
+    assert_cured(
+        "invalidated_often",
+        r#"replace `bills` with `only = ["bills", "payer:{payer}"]`"#,
+        [&before, &after],
+    );
     assert!(before["invalidated_often"].contains("old and new tag"), "{before:?}");
 }
 
@@ -94,14 +98,18 @@ async fn the_list_of_all_rows_cannot_be_narrowed() {
 
 #[tokio::test]
 async fn a_list_that_few_writes_change_is_cured_by_a_tag_of_those() {
-    #[cached(tags = ["overdue"])]
+    #[cached(only = ["overdue"])]
     fn overdue() -> Vec<Bill> {
         vec![Bill { id: 0, payer: 0 }]
     }
 
+    #[invalidates(tags = ["overdue"])]
+    #[expect(dead_code, reason = "the workload has only the writes that do not change the list")]
+    fn remind() {}
+
     let before = advice(local(), async |round, _| (whole_list(), save(round + 1))).await;
     let after = advice(local(), async |round, _| (overdue(), save(round + 1))).await;
-    assert_cured("invalidated_often", "a tag that only those invalidate", [&before, &after]);
+    assert_cured("invalidated_often", "give those a tag, and put that into `only`", [&before, &after]);
 }
 
 #[tokio::test]

@@ -1,6 +1,7 @@
 //! Follows the advice of the page: a workload gets a warning, and the same with its cure gets none.
 
 mod invalidations;
+mod lookups;
 mod parents;
 mod second_tier;
 mod unchanged_reloads;

@@ -44,16 +44,26 @@ async fn a_list_gets_a_tag_of_its_own_and_not_that_of_the_parents_row() {
     fn open(album_id: u64) -> Vec<Photo> {
         photos(album_id)
     }
-    #[cached(tags = ["photos", "photos_of:{album_id}"])]
+    #[cached(only = ["photos", "photos_of:{album_id}"])]
     fn narrowed(album_id: u64) -> Vec<Photo> {
         photos(album_id)
     }
 
     let before = while_uploading(|id| _ = open(id)).await;
     let after = while_uploading(|id| _ = narrowed(id)).await;
-    assert_cured("invalidated_often", "tag it `photos` and `photos_of:{album_id}`.", [&before, &after]);
+    assert_cured(
+        "invalidated_often",
+        r#"replace `photos` with `only = ["photos", "photos_of:{album_id}"]`"#,
+        [&before, &after],
+    );
     let cure = &before["invalidated_often"];
-    for part in ["If `album_id` chooses the rows", "old and new tag", "dry run", "rows.md#narrow-a-list"] {
+    for part in [
+        "If `album_id` chooses the rows",
+        "old and new tag",
+        "`only` claims",
+        "dry run",
+        "rows.md#narrow-a-list",
+    ] {
         assert!(cure.contains(part), "`{part}` is missing in: {cure}");
     }
     assert!(!cure.contains("`album:"), "{cure}");
@@ -75,12 +85,33 @@ async fn the_parent_need_not_be_another_entity() {
     }
 
     for (cure, advised) in [
-        (cure(|id| _ = of_owner(id)).await, "`photos_of:{owner_id}`"),
-        (cure(|id| _ = crops(id)).await, "`photos_of:{photo_id}`"),
-        (cure(|id| _ = children(1, id, 0, 0)).await, "`photos_of:{parent_id}` instead of `photo:*`"),
+        (cure(|id| _ = of_owner(id)).await, r#"write `only = ["photos", "photos_of:{owner_id}"]`"#),
+        (cure(|id| _ = crops(id)).await, r#""photos_of:{photo_id}"]`"#),
+        (
+            cure(|id| _ = children(1, id, 0, 0)).await,
+            r#"`photo:*` with `only = ["photos", "photos_of:{parent_id}"]`"#,
+        ),
     ] {
         assert!(cure.contains(advised), "{cure}");
     }
+}
+
+#[tokio::test]
+async fn a_tag_that_an_insert_invalidates_moves_into_only() {
+    #[cached(tags = ["photos", "photos_of:{folder}", "settings"])]
+    fn tagged(folder: u64) -> Vec<Photo> {
+        photos(folder)
+    }
+    #[cached(only = ["photos", "photos_of:{folder}"], tags = ["settings"])]
+    fn claimed(folder: u64) -> Vec<Photo> {
+        photos(folder)
+    }
+
+    let before = while_uploading(|id| _ = tagged(id)).await;
+    let after = while_uploading(|id| _ = claimed(id)).await;
+    let advised =
+        r#"replace `photos` and `photos_of:{folder}` with `only = ["photos", "photos_of:{folder}"]`"#;
+    assert_cured("invalidated_often", advised, [&before, &after]);
 }
 
 #[tokio::test]
@@ -109,7 +140,7 @@ async fn a_value_without_the_tags_of_its_rows_needs_the_tag_from_each_write() {
     fn count(album_id: u64) -> u64 {
         album_id
     }
-    #[cached(tags = ["photos", "photos_of:{album_id}"])]
+    #[cached(only = ["photos", "photos_of:{album_id}"])]
     fn narrowed_count(album_id: u64) -> u64 {
         album_id
     }
@@ -124,7 +155,7 @@ async fn a_value_without_the_tags_of_its_rows_needs_the_tag_from_each_write() {
     let after = while_uploading(|id| _ = narrowed_count(id)).await;
     assert_cured(
         "invalidated_often",
-        "declare `photos` and `photos_of:{album_id}` instead",
+        r#"replace `photo:*` with `only = ["photos", "photos_of:{album_id}"]`"#,
         [&before, &after],
     );
     let without_ids = advice(local(), async |round, _| {
@@ -164,16 +195,13 @@ async fn advice_to_narrow_is_short_and_removes_no_tag_from_a_write() {
             assert!(cure.contains("dry run") && cure.ends_with("rows.md#narrow-a-list`"), "{cure}");
             assert!(cure.split(' ').count() <= 60, "{cure}");
         }
-        assert!(
-            !of_many_rows.contains("`photos` and"),
-            "the write would still invalidate it: {of_many_rows}"
-        );
+        assert!(!of_many_rows.contains("`only = ["), "the write would still invalidate it: {of_many_rows}");
     }
 }
 
 #[tokio::test]
 async fn single_rows_are_traced_to_the_write_of_their_collection() {
-    #[cached]
+    #[cached(tags = ["photo:{id}"])]
     fn photo(id: u64) -> Photo {
         Photo { id, album_id: 1 }
     }

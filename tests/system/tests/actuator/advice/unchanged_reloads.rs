@@ -36,7 +36,7 @@ fn plain(id: u64) -> Option<PlainPoem> {
     (id < 100).then_some(PlainPoem { author: id })
 }
 
-#[cached(name = "poems.derived")]
+#[cached(name = "poems.derived", tags = ["poem:{id}"])]
 fn derived(id: u64) -> Option<Poem> {
     (id < 100).then_some(Poem { id, author: Byline { id } })
 }
@@ -143,7 +143,7 @@ async fn a_struct_that_sums_up_all_rows_gets_no_warning_while_most_calls_hit() {
 #[tokio::test]
 async fn only_a_list_with_a_parent_is_advised_to_use_its_tag() {
     let warning = while_watched("poets.of_school", |id| _ = of_school(id)).await.unwrap();
-    assert!(warning["cure"].as_str().unwrap().contains("`poets_of:{school_id}`"), "{warning}");
+    assert!(warning["cure"].as_str().unwrap().contains("poets_of:{school_id}"), "{warning}");
     assert_eq!(while_watched("poets.latest", |id| _ = latest(id)).await, None);
 }
 

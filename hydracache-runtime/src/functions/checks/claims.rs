@@ -1,0 +1,62 @@
+//! Tags in `only` that no write invalidates. No new row can then reach the function.
+
+use super::entity_checks::report;
+use crate::functions::descriptors::call_site::CallSite;
+use crate::functions::descriptors::declared_tag::DeclaredTag;
+use crate::functions::descriptors::tag_template::TagTemplate;
+use crate::functions::links::writes;
+use crate::functions::submitted;
+use crate::key::tag::{entities, shorthand};
+use crate::problem::{Finding, ProblemKind, Problems, finding};
+
+/// Reports each such tag. `manual` are the tags of code without attributes.
+pub(super) fn check(problems: &Problems, manual: &[String]) {
+    for (site, tag) in suspects() {
+        if !manual.iter().any(|known| is_met_by(tag, known)) {
+            report(problems, ProblemKind::UnwrittenTag, site.name(), &unwritten(site, tag));
+        }
+    }
+}
+
+/// Withdraws the reports for the tags that triggers invalidate, which only a running feed knows.
+pub(in crate::functions) fn accept_triggers(problems: &Problems, tags: &[&str]) {
+    for (site, tag) in suspects() {
+        if tags.iter().any(|known| is_met_by(tag, known)) {
+            problems.remove_finding(ProblemKind::UnwrittenTag, site.name(), unwritten(site, tag));
+        }
+    }
+}
+
+fn suspects() -> impl Iterator<Item = (&'static CallSite, DeclaredTag)> {
+    let narrowed = submitted::functions().iter().filter(|site| site.only().is_some() && needs_its_tags(site));
+    narrowed
+        .flat_map(|&site| site.claimed_tags().into_iter().filter(is_unwritten).map(move |tag| (site, tag)))
+}
+
+/// Whether annotated writes change the rows of the function, and have no other way to invalidate it.
+fn needs_its_tags(site: &CallSite) -> bool {
+    let mut names: Vec<_> = site.type_entities().all().collect();
+    let claimed: Vec<_> = site.claimed_tags().iter().map(|tag| tag.written.into()).collect();
+    names.extend(entities::declared_by(&claimed).map(|entity| entity.name));
+    let has_written_rows = names.iter().any(|name| writes().any(|write| write.row_tag(name).is_some()));
+    has_written_rows && !writes().any(|write| write.may_target(site))
+}
+
+fn is_unwritten(tag: &DeclaredTag) -> bool {
+    // A program need not have a write of all rows, and any row's write invalidates `user:*`.
+    let is_wide = entities::collection(tag.written).is_some() || shorthand::is_shorthand(tag.written);
+    let template = [tag.template()];
+    !is_wide && !template[0].is_unknown() && !writes().any(|write| write.may_invalidate_tag(&template))
+}
+
+fn is_met_by(tag: DeclaredTag, template: &str) -> bool {
+    tag.template().meets(&TagTemplate::new(template))
+}
+
+fn unwritten(site: &CallSite, DeclaredTag { written, .. }: DeclaredTag) -> Finding {
+    finding!(
+        "{site} claims that a new row invalidates `{written}`, but no annotated write has that tag",
+        fix = "add it to each write that can bring a row into the value, or remove `only`. If code without \
+               attributes invalidates it, add `.expect_tag(\"{written}\")` to the runtime builder"
+    )
+}
