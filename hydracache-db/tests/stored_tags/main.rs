@@ -132,12 +132,12 @@ async fn the_plain_tag_of_a_collection_with_a_colon_invalidates_single_rows_of_a
     #[hydracache(entity = "plane", collection = "planes:all")]
     struct Plane(#[hydracache(id)] u64);
 
-    #[cached]
+    #[cached(tags = ["plane:{id}"])]
     fn plane(id: u64) -> Plane {
         Plane(id)
     }
 
-    #[cached(bulk = ids, by = |plane| plane.0)]
+    #[cached(bulk = ids, by = |plane| plane.0, tags = ["plane:{ids}"])]
     fn planes(ids: &[u64]) -> Vec<Plane> {
         ids.iter().copied().map(Plane).collect()
     }
@@ -146,13 +146,17 @@ async fn the_plain_tag_of_a_collection_with_a_colon_invalidates_single_rows_of_a
     #[hydracache(entity = "flight")]
     struct Flight(#[hydracache(id)] u64, Plane);
 
-    #[cached]
+    #[cached(tags = ["flight:{id}"])]
     fn flight(id: u64) -> Flight {
         Flight(id, Plane(8))
     }
 
-    // The last tag of a flight stands for the collection of its plane.
-    #[cached(tags = [hydracache::entity_tags(&Flight(1, Plane(8))).into_iter().last().unwrap()], when = is_cached)]
+    fn collection_of_plane() -> hydracache::Tag {
+        let mut all = hydracache::entity_tags(&Flight(1, Plane(8))).into_iter();
+        all.find(|tag| tag.as_str().contains("%members")).unwrap()
+    }
+
+    #[cached(tags = [collection_of_plane()], when = is_cached)]
     fn inspection(is_cached: bool) -> Result<u8, String> {
         Err("overdue".to_owned())
     }

@@ -85,17 +85,17 @@ macro_rules! program {
 
             const ROW: Row = Row { id: 1 };
 
-            #[cached]
+            #[cached(only = [])]
             fn row() -> Row {
                 loaded(ROW)
             }
 
-            #[cached]
+            #[cached(only = [])]
             fn view() -> View {
                 loaded(View { id: 1 })
             }
 
-            #[cached]
+            #[cached(only = [])]
             fn holder() -> Holder {
                 loaded(Holder { id: 5, row: ROW })
             }
@@ -105,7 +105,7 @@ macro_rules! program {
                 loaded(None)
             }
 
-            #[cached(tags = [$row])]
+            #[cached(only = [$row])]
             fn absent_by_id($id: u64) -> Option<Row> {
                 loaded(None)
             }
@@ -120,7 +120,7 @@ macro_rules! program {
                 loaded(vec![ROW])
             }
 
-            #[cached(tags = ["team:3"])]
+            #[cached(only = ["team:3"])]
             fn narrowed() -> Vec<Row> {
                 loaded(vec![ROW])
             }

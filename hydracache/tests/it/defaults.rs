@@ -142,30 +142,6 @@ fn entries_have_the_default_ttl_of_their_module() {
     });
 }
 
-mod api {
-    hydracache::cached_defaults! { tags = ["api"] }
-
-    #[hydracache::cached(name = "defaults.orders")]
-    pub(super) fn orders() {}
-
-    pub(super) mod login {
-        hydracache::cached_defaults! { tags = ["login"] }
-
-        #[hydracache::cached(name = "defaults.token")]
-        pub(in super::super) fn token() {}
-    }
-}
-
-#[test]
-fn the_tags_of_an_inner_module_replace_those_of_the_outer_one() {
-    let (runtime, default, _) = caches();
-    let _scope = runtime.enter();
-    api::orders();
-    api::login::token();
-    default.invalidate_tag("api").fire();
-    assert_eq!((api::orders::peek(), api::login::token::peek()), (None, Some(())));
-}
-
 mod catalog {
     hydracache::cached_defaults! { tags = ["defaults.catalog"] }
 

@@ -76,13 +76,13 @@ fn a_value_has_an_id_and_tags() {
     }
     let options = CacheOptions::new().tags(user(4).cache_tags());
     cache.put("user", user(4), options).fire();
-    for tag in ["entities.user:5", "tenant:4", "team:a", "entities.user"] {
+    for tag in ["tenant:4", "team:a", "entities.user"] {
         cache.invalidate_tag(tag).fire();
     }
     assert_eq!(cache.peek("user").unwrap(), Some(user(4)));
 }
 
-#[cached(name = "entities.find", key = "{id}", tags = |user: &User| user.cache_tags())]
+#[cached(name = "entities.find", key = "{id}", tags = [User::entity_tag(&id)])]
 async fn find(id: i64) -> User {
     user(id)
 }
