@@ -25,7 +25,8 @@ impl QueryOptions {
         self.options = change(std::mem::take(&mut self.options));
     }
 
-    /// The options as the cache expects them for rows of the type `T`, with the tags in the namespace of `db`.
+    /// The options as the cache expects them for rows of the type `T`, with the tags in the namespace of
+    /// `db`.
     pub(super) fn options_in<T: 'static>(&self, db: &DbCache, rows: Rows) -> CacheOptions {
         let tags = self.tags.of_query::<T>(rows);
         self.options.clone().or_lag(db.lag()).tags(tags.iter().flat_map(|tag| db.entry_tags(tag)))

@@ -85,8 +85,8 @@ impl QueryCachePolicy {
     }
 
     /// Adds the tags that a loaded value of type `E` declares itself. The write of any `E` still invalidates
-    /// the result. For a row that is found by a unique column, add [`only([])`](Self::only). A missing row has
-    /// no tags, so any tag invalidates it, and it stays out of a second tier.
+    /// the result. For a row that is found by a unique column, add [`only([])`](Self::only). A missing row
+    /// has no tags, so any tag invalidates it, and it stays out of a second tier.
     ///
     /// ```
     /// use hydracache_db::{CacheEntity, QueryCachePolicy};

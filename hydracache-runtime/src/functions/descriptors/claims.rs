@@ -4,10 +4,9 @@ use std::ops::Range;
 
 use super::call_site::CallSite;
 use super::declared_tag::DeclaredTag;
-use super::options::Only;
 use crate::entry::options::CacheOptions;
 use crate::functions::entity::in_types::TypeEntities;
-use crate::functions::entity::in_values::Stated;
+use crate::functions::entity::in_values::{Only, Stated};
 use crate::key::tag::{Reserved, Tag, entities};
 
 impl CallSite {

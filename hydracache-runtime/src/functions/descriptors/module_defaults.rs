@@ -45,8 +45,8 @@ pub(crate) struct Defaults {
     pub(crate) lag: Option<Duration>,
 }
 
-/// The defaults that apply in the module with this path. Call it only once for each function, because it leaks
-/// the list of tags.
+/// The defaults that apply in the module with this path. Call it only once for each function, because it
+/// leaks the list of tags.
 pub(crate) fn of_module(module: &str) -> Defaults {
     let mut found = Defaults::default();
     let mut tags = Vec::new();

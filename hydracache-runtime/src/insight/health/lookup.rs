@@ -1,8 +1,8 @@
 //! The advice for a function that seems to look up one row, but reloads after the writes of other rows.
 
 use crate::functions::descriptors::call_site::CallSite;
-use crate::functions::descriptors::options::Only;
 use crate::functions::descriptors::tag_template::placeholders;
+use crate::functions::entity::in_values::Only;
 use crate::functions::submitted;
 use crate::key::tag::{entities, shorthand};
 
@@ -36,7 +36,8 @@ impl Lookup {
         }
         let found_by = found_by(site, entity)?;
         let lookup = Self { site, entity, found_by };
-        // The name of a type does not show whether it is a wrapper or a page, and `only = []` narrows neither.
+        // The name of a type does not show whether it is a wrapper or a page, and `only = []` narrows
+        // neither.
         let is_wrapper = site.entity().is_none();
         let can_narrow = match found_by {
             FoundBy::Column(_) => !is_wrapper && site.only().is_none(),

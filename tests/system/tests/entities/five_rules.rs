@@ -1,5 +1,5 @@
-//! Seeded reads, tags and writes. A value may be stale only after a false claim, or if its type hides its rows.
-//! A true claim must save the load.
+//! Seeded reads, tags and writes. A value may be stale only after a false claim, or if its type hides its
+//! rows. A true claim must save the load.
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
@@ -109,7 +109,8 @@ struct Read {
     only: Only,
 }
 
-/// For each type: a function for each form of `only`. `$make` builds a value from rows, and `$rows` undoes that.
+/// For each type: a function for each form of `only`. `$make` builds a value from rows, and `$rows` undoes
+/// that.
 macro_rules! shapes {
     ($($name:ident: $type:ty, $holds:expr, $make:expr, $rows:expr;)*) => {
         $(mod $name {
