@@ -59,8 +59,9 @@ const QUEUE: usize = 256;
 /// rows were deleted meanwhile, or the database has moved to another server, its cache drops all entries. The
 /// same happens after [`max_lag`](Self::max_lag) without a read.
 ///
-/// If row-level security hides the rows, the cache reports the `hidden_outbox` problem. It receives nothing
-/// until a policy lets it read them. It still publishes if a policy allows its inserts.
+/// If row-level security hides the rows, the cache reports the `hidden_outbox` problem. It receives nothing,
+/// and so loads every value, until a policy lets it read them. It still publishes if a policy allows its
+/// inserts.
 ///
 /// Each cache on the bus has two connections of its own, outside the pool. Delete old rows with
 /// [`trim`](super::trim) from time to time. Keep the tokio runtime in which the bus was started as long as

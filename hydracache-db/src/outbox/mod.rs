@@ -22,7 +22,7 @@
 //! // In each process that writes: transactions of this cache also write the outbox.
 //! let users = DbCache::new(HydraCache::local().build(), "users").with_outbox();
 //!
-//! // In each process that caches. Keep the handle: dropping it stops the follower.
+//! // In each process that caches. The follower runs until `stop`.
 //! let follower = OutboxFollower::new(pool.clone()).apply_to(&users).start().await?;
 //!
 //! // From time to time, in any process. Otherwise the table grows forever.

@@ -48,7 +48,7 @@ pub(super) fn list(numbers: impl IntoIterator<Item = i64>) -> String {
 }
 
 /// The columns of `follower/catalog.sql`.
-pub(super) type CatalogColumns = (String, String, Option<String>, Option<String>);
+pub(super) type CatalogColumns = (String, String, Option<String>, Option<String>, Option<String>);
 
 /// The columns of a page. The first seven are the state of the outbox, the others are null if there is no
 /// row.

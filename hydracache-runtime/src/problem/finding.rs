@@ -52,6 +52,11 @@ impl Finding {
         Self { cause: self.cause, fix }
     }
 
+    /// Adds a sentence with a second way to the fix.
+    pub(crate) fn or_else_fix(self, other: fmt::Arguments<'_>) -> Self {
+        Self { cause: self.cause, fix: self.fix.map(|first| format!("{first}. {other}")) }
+    }
+
     /// Puts a text before the cause, such as the name of a setting and a colon.
     #[inline(never)]
     pub(crate) fn prefixed(self, prefix: fmt::Arguments<'_>) -> Self {

@@ -12,8 +12,8 @@ use crate::outbox::{Dialect, OutboxDatabase};
 /// A new connection needs some time to read the catalog, however short the maximum lag is.
 const LEAST_TIMEOUT: Duration = Duration::from_millis(500);
 
-/// Selects [`Tables::hash`], [`Tables::columns`], the first table that lacks a trigger, and the first
-/// function that any role may use.
+/// Selects [`Tables::hash`], [`Tables::columns`], the first table that lacks a trigger, the first
+/// function that any role may use, and [`Tables::idle_functions`].
 const TABLES: &str = include_str!("catalog.sql");
 
 /// One line for each tag that triggers report: the table, a tab and the template.
@@ -47,6 +47,8 @@ pub(super) struct Tables {
     pub(super) columns: String,
     /// The worst one.
     pub(super) limitation: Option<Limitation>,
+    /// The source of each trigger function that a table does not call, with a form feed between two.
+    pub(super) idle_functions: Option<String>,
 }
 
 /// What needs attention in the database.
@@ -62,7 +64,7 @@ impl Limitation {
     pub(super) fn explanation(&self) -> &'static str {
         match self {
             Self::MissingTriggers { .. } => {
-                "a table lacks its triggers, so writes that target it do not invalidate the caches; run \
+                "a table lacks its triggers, so the values that depend on it are not cached; run \
                  `install_triggers` again after replacing a table or adding a partition, or enable them if \
                  they are disabled"
             }
@@ -90,13 +92,13 @@ impl Limitation {
 /// `None` if a later attempt may succeed.
 pub(super) async fn tables<DB: OutboxDatabase>(pool: &Pool<DB>, limit: Duration) -> Option<Tables> {
     match ask::<DB, _>(DB::fetch_catalog(pool, Statement::new(TABLES, [])), limit).await {
-        Answer::Row((hash, columns, without_triggers, public_function)) => {
+        Answer::Row((hash, columns, without_triggers, public_function, idle_functions)) => {
             let limitation = match (without_triggers, public_function) {
                 (Some(table), _) => Some(Limitation::MissingTriggers { table }),
                 (None, Some(function)) => Some(Limitation::PublicFunction { function }),
                 (None, None) => None,
             };
-            Some(Tables { hash, columns, limitation })
+            Some(Tables { hash, columns, limitation, idle_functions })
         }
         Answer::Refused(error) => {
             Some(Tables { limitation: Some(Limitation::UnreadableCatalog { error }), ..Tables::default() })

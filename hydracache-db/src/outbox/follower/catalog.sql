@@ -3,7 +3,7 @@
 -- The planner overestimates the recursions. With hundreds of partitions, the cost would exceed `jit_above_cost`,
 -- and each run would be compiled. This first branch is empty, but the planner expects `limit 1` to stop in it.
 -- `set jit = off` would affect the other clients of a pooler.
-select null::text, null::text, null::text, null::text
+select null::text, null::text, null::text, null::text, null::text
 from generate_series(1, 1000000000)
 where (select false)
 union all (
@@ -100,6 +100,11 @@ union all (
         (select md5(coalesce(string_agg(tables::text, ' ' order by function, member, link), '')) from tables),
         (select coalesce(string_agg(name || ' ' || id, chr(10)), '') from columns),
         (select min(member::regclass::text) from tables where enabled < 4),
-        (select min(proname::text) from functions where has_function_privilege('public', function, 'execute'))
+        (select min(proname::text) from functions where has_function_privilege('public', function, 'execute')),
+        (
+            select string_agg(prosrc, chr(12) order by oid)
+            from pg_proc
+            where oid = any (array(select function from tables where enabled < 4))
+        )
 )
 limit 1

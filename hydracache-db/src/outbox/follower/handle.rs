@@ -1,13 +1,12 @@
 //! The handle of a running follower, and its status.
 
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 
-use hydracache_runtime::db_support::{ProblemKind, problems_of, report};
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
 
 use crate::error::{Context, DbError, DbErrorKind, Result};
-use crate::outbox::targets::Targets;
 
 /// What a follower has done since it was started.
 #[derive(Debug, Clone, Default)]
@@ -38,7 +37,7 @@ pub struct FollowerStatus {
     /// Whether the last pass succeeded.
     pub connected: bool,
     /// What needs attention in PostgreSQL, and the fix: a table lacks its triggers, any role may use their
-    /// function, or a change feed polls instead of waiting for notifications. Only the first loses changes.
+    /// function, or a change feed polls instead of waiting for notifications. Only the first costs loads.
     pub limitation: Option<&'static str>,
 }
 
@@ -48,9 +47,17 @@ pub(super) struct Shared {
     status: Mutex<FollowerStatus>,
     /// The number of completed passes.
     passes: watch::Sender<u64>,
+    /// The number of the last pass that a caller waits for.
+    pub(super) requests: watch::Sender<u64>,
+    /// Whether [`FollowerHandle::stop`] was called.
+    is_stopped: AtomicBool,
 }
 
 impl Shared {
+    pub(super) fn is_stopped(&self) -> bool {
+        self.is_stopped.load(Ordering::Acquire)
+    }
+
     pub(super) fn update<R>(&self, update: impl FnOnce(&mut FollowerStatus) -> R) -> R {
         update(&mut self.status.lock().unwrap_or_else(PoisonError::into_inner))
     }
@@ -66,36 +73,23 @@ impl Shared {
     }
 }
 
-/// The handle of a running [`OutboxFollower`](crate::outbox::OutboxFollower). Dropping it stops the follower,
-/// which is reported as a problem.
+/// The handle of a running [`OutboxFollower`](crate::outbox::OutboxFollower).
 ///
-/// Without the follower, the caches learn nothing of other processes. So everything in their memory is
-/// invalidated when it stops. What is cached or read from a second tier later may be stale.
+/// The follower runs until [`stop`](Self::stop), even if the handle is dropped. If its tokio runtime ends
+/// before that, its caches load every value until another follower starts.
 #[derive(Debug)]
-#[must_use = "a follower stops when its handle is dropped"]
 pub struct FollowerHandle {
     shared: Arc<Shared>,
-    /// The number of the last pass that a caller waits for.
-    requests: watch::Sender<u64>,
     task: JoinHandle<()>,
-    targets: Targets,
-    /// Whether [`stop`](Self::stop) was called. Only then is the drop no problem.
-    is_stopping: bool,
 }
 
-// A handle contains caches, which have neither trait. It only invalidates them, which is right after a panic
-// too.
+// A panic of a caller cannot leave the task half changed.
 impl std::panic::UnwindSafe for FollowerHandle {}
 impl std::panic::RefUnwindSafe for FollowerHandle {}
 
 impl FollowerHandle {
-    pub(super) fn new(
-        shared: Arc<Shared>,
-        requests: watch::Sender<u64>,
-        task: JoinHandle<()>,
-        targets: Targets,
-    ) -> Self {
-        Self { shared, requests, task, targets, is_stopping: false }
+    pub(super) fn new(shared: Arc<Shared>, task: JoinHandle<()>) -> Self {
+        Self { shared, task }
     }
 
     /// What the follower has done so far.
@@ -119,7 +113,7 @@ impl FollowerHandle {
         let enough = *passes.borrow_and_update() + 2;
         // The request makes the follower run its passes now. A caller that waits for a later pass keeps its
         // request.
-        self.requests.send_modify(|requested| *requested = (*requested).max(enough));
+        self.shared.requests.send_modify(|requested| *requested = (*requested).max(enough));
         let has_stopped = passes.wait_for(|passes| *passes >= enough).await.is_err();
         if has_stopped {
             let message = "the follower has stopped";
@@ -133,30 +127,13 @@ impl FollowerHandle {
     }
 
     /// Stops the follower and waits until its task has exited.
-    pub async fn stop(mut self) {
-        self.is_stopping = true;
+    ///
+    /// The caches then learn nothing of other processes. So everything in their memory is invalidated. What
+    /// is cached or read from a second tier later may be stale.
+    pub async fn stop(self) {
+        self.shared.is_stopped.store(true, Ordering::Release);
         self.task.abort();
         // The error only says that the task was aborted.
-        let _ = (&mut self.task).await;
-    }
-}
-
-impl Drop for FollowerHandle {
-    fn drop(&mut self) {
-        self.task.abort();
-        // No invalidation of another process arrives from now on, so the values in memory could become old.
-        self.targets.distrust_memory();
-        if self.is_stopping {
-            return;
-        }
-        for cache in self.targets.caches() {
-            report!(
-                field: cache = cache.name(),
-                problems_of(cache),
-                ProblemKind::DroppedFollower,
-                "",
-                "the handle of an outbox follower was dropped"
-            );
-        }
+        let _ = self.task.await;
     }
 }

@@ -54,16 +54,12 @@ pub(crate) async fn an_invalidation_outside_of_a_transaction_reaches_another_pro
 
 pub(crate) async fn a_stopped_follower_leaves_nothing_that_may_become_stale<DB: Statements>(pool: Pool<DB>) {
     let reader = process();
-    for drops in [true, false] {
-        let follower = follow(following(&pool, &reader)).await;
-        cache(&reader, "a").await;
-        if drops {
-            drop(follower);
-        } else {
-            follower.stop().await;
-        }
-        assert!(!is_cached(&reader, "a").await, "dropped: {drops}");
-    }
+    let follower = follow(following(&pool, &reader)).await;
+    cache(&reader, "a").await;
+    follower.stop().await;
+    assert!(!is_cached(&reader, "a").await);
+    cache(&reader, "a").await;
+    assert!(is_cached(&reader, "a").await, "the cache still answers");
 }
 
 pub(crate) async fn invalidations_of_annotated_functions_reach_another_process<DB: Statements>(

@@ -37,6 +37,11 @@ async fn a_renamed_column_of_a_tag_invalidates_the_table_whatever_its_name() {
         for write in [insert, "update topics set score = 8", "delete from topics"] {
             assert!(service.ends_everything(write).await, "{column}: {write}");
         }
+        // The next table lacks the triggers of this function, so it would keep the tag uncached.
+        let function =
+            "select distinct tgfoid::regproc::text from pg_trigger where tgrelid = 'topics'::regclass";
+        let function: String = sqlx::query_scalar(function).fetch_one(&service.pool).await.unwrap();
+        run(&service.pool, &format!("drop function {function} cascade")).await;
     }
 }
 

@@ -25,6 +25,7 @@ mod tenants;
 mod tls;
 mod trigger_policies;
 mod triggers;
+mod unfollowed;
 
 use hydracache_db::outbox::{self, FollowerHandle};
 use hydracache_db::{CacheEntity, DbCache, postgres};

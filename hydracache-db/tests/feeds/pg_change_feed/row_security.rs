@@ -98,6 +98,7 @@ async fn a_running_follower_fails_until_the_policy_is_added_and_loses_no_row() {
     database.run(&format!("{SECURE}; {UPDATE}")).await;
     let error = follower.caught_up().await.unwrap_err().to_string();
     assert!(!follower.status().connected && problem(&runtime, HIDDEN).is_some());
+    assert_eq!(cached_users(&runtime).await, [false; 2], "it knows that it misses rows");
 
     database.run(advised_sql(&error)).await;
     follower.caught_up().await.unwrap();
@@ -140,9 +141,13 @@ async fn a_bus_reports_it_still_publishes_and_receives_the_messages_later() {
     until("it is reported", async || problem(&app, HIDDEN).is_some()).await;
     assert_eq!(problem(&owner, HIDDEN), None);
 
+    assert_eq!(cached_users(&app).await, [false; 2], "it knows that it misses messages");
+
     database.run(advised_sql(&problem(&app, HIDDEN).unwrap())).await;
-    until("the app receives", async || cached_users(&app).await == [false; 2]).await;
     until("the report is withdrawn", async || problem(&app, HIDDEN).is_none()).await;
+    until("the app receives", async || cached_users(&app).await == [false; 2]).await;
+    cache_users(&app).await;
+    assert_eq!(cached_users(&app).await, [true; 2], "it answers again");
 
     // The advised policy is enough to publish too.
     database.run("drop policy writers on hydracache_outbox").await;

@@ -63,8 +63,8 @@ async fn after_an_insert(triggers: postgres::Triggers) -> Option<([usize; 3], Ve
 async fn a_list_whose_type_lacks_the_collection_is_reported() {
     let triggers = postgres::triggers::<Rower>().unwrap();
     let Some((lengths, problems)) = after_an_insert(triggers).await else { return };
-    // The third list has applied the first fix.
-    assert_eq!(lengths, [2, 1, 2]);
+    // The second list is not cached, and the third has applied the first fix.
+    assert_eq!(lengths, [2, 2, 2]);
     let [problem] = &problems[..] else { panic!("{problems:#?}") };
     for part in ["::cards` (", "a new row of `rowers`", r#"`collection = "rowers"`"#, "`with_tag`"] {
         assert!(problem.contains(part), "{problem}");

@@ -1,6 +1,7 @@
 //! Limits how long a cache keeps old values while its bus cannot be read.
 
 use std::sync::Weak;
+use std::time::Duration;
 
 use super::guard::with_engine;
 use crate::base::platform::Instant;
@@ -20,6 +21,7 @@ pub(super) type Progress = Arc<PlainMutex<Option<ReadProgress>>>;
 pub(super) async fn limit(engine: Weak<Engine>, progress: Progress, lease: ReaderLease) {
     let mut has_warned = false;
     let mut reported = None;
+    let mut while_hidden = None;
     loop {
         let Some(current) = progress.lock().clone() else { return };
         let confirmed = current.confirmed();
@@ -39,15 +41,18 @@ pub(super) async fn limit(engine: Weak<Engine>, progress: Progress, lease: Reade
         }
         let hidden = current.hidden_outbox();
         if hidden != reported {
-            replace_hidden_outbox(&engine, hidden.as_ref());
+            replace_hidden_outbox(&engine, hidden.as_ref(), &mut while_hidden);
             reported = hidden;
         }
         system_sleep(lease.left().min(current.interval() / 2)).await;
     }
 }
 
-fn replace_hidden_outbox(engine: &Weak<Engine>, finding: Option<&Finding>) {
+/// While the outbox is hidden, the cache receives nothing. `lease` then holds an expired one, so that the
+/// cache does not answer.
+fn replace_hidden_outbox(engine: &Weak<Engine>, finding: Option<&Finding>, lease: &mut Option<ReaderLease>) {
     with_engine(engine, |engine| {
+        *lease = finding.map(|_| engine.add_reader(Duration::ZERO));
         engine.problems().remove(ProblemKind::HiddenOutbox, "bus");
         if let Some(finding) = finding {
             report!(engine.problems(), ProblemKind::HiddenOutbox, "bus", finding = finding);

@@ -14,11 +14,12 @@ use super::SecondTier;
 use super::found::FoundInTier;
 use crate::base::error::Error;
 use crate::base::fault_injection::{PlantedBug, planted};
-use crate::dependency::Name;
+use crate::dependency::{Kind, Name};
 use crate::engine::{Engine, EntrySettings};
 use crate::entry::Unfinished;
 use crate::entry::encoding::note;
 use crate::entry::value::Format;
+use crate::key::in_all_versions;
 use crate::key::tag::{EntryTags, unreliable};
 use crate::load::value_hook::{EntryOverrides, ValueHook};
 use crate::sharing::identity::Identity;
@@ -50,6 +51,9 @@ impl Taker<'_> {
         found: &FoundInTier,
         taken: &mut Option<Taken>,
     ) -> Option<EntryTags> {
+        if is_unfollowed(tier, engine, found) {
+            return None;
+        }
         let decoded = self.format.decode(&found.payload, engine.codec(), self.settings.version);
         let value = match decoded {
             Ok(value) => value,
@@ -66,6 +70,18 @@ impl Taker<'_> {
         overrides.allow_for_age(found.life);
         overrides.tags_of_record(engine, self.settings.absent, self.expects_tags)
     }
+}
+
+/// Whether a feed misses the changes of the value, or of one that it was made of. A process that does not
+/// know that yet may have stored it.
+fn is_unfollowed(tier: &SecondTier, engine: &Engine, found: &FoundInTier) -> bool {
+    let unfollowed = &engine.validity.unfollowed;
+    let is_missed = |Name { kind, text }: Name| match kind {
+        Kind::Tag => unfollowed.has_tag(&text),
+        Kind::Namespace => in_all_versions(&text).any(|namespace| unfollowed.has_namespace(&namespace)),
+        _ => false,
+    };
+    unfollowed.exist() && found.markers.iter().flat_map(|(marker, _)| tier.names_of(marker)).any(is_missed)
 }
 
 impl SecondTier {

@@ -161,16 +161,6 @@ pub(crate) async fn two_statements(cured: bool) -> Runtime {
     runtime
 }
 
-pub(crate) async fn dropped_follower(cured: bool) -> Runtime {
-    let runtime = installed(local());
-    let follower =
-        OutboxFollower::new(pool().await).apply_to_cache(runtime.default_cache()).start().await.unwrap();
-    if cured {
-        follower.stop().await;
-    }
-    runtime
-}
-
 pub(crate) async fn attached_early(cured: bool) -> Runtime {
     let (runtime, mut connection) =
         (installed(local()), SqliteConnection::connect_with(&file()).await.unwrap());
