@@ -36,7 +36,7 @@ async fn only_the_tag_of_its_own_row_from_its_arguments_keeps_a_value_exact() {
         untagged () -> Pupil = Pupil(1);
         of_result (tags = ["pupil:{result.0}"]) -> Pupil = Pupil(1);
         of_closure (tags = |row| [format!("pupil:{}", row.0)]) -> Pupil = Pupil(1);
-        of_entity (tags = |row| entity_tags(row)) -> Pupil = Pupil(1);
+        of_entity (tags = |row| entity_tags(row).tag("terms")) -> Pupil = Pupil(1);
         of_other_row (tags = ["pupil:2"]) -> Pupil = Pupil(1);
         of_derive (tags = ["pupil:2"]) -> Prefect = Prefect { id: 1, mentor: 2 };
         with_collection (tags = ["pupil:1", "pupils"]) -> Pupil = Pupil(1);
@@ -46,7 +46,7 @@ async fn only_the_tag_of_its_own_row_from_its_arguments_keeps_a_value_exact() {
     };
     let exact = reads! {
         declared (tags = ["pupil:1"]) -> Pupil = Pupil(1);
-        computed (tags = [Pupil::entity_tag(&1), "terms"]) -> Option<Pupil> = Some(Pupil(1));
+        computed (tags = [Pupil::entity_tag(&1), "terms"]) -> Pupil = Pupil(1);
         unique (only = []) -> Pupil = Pupil(1);
         claimed_absence (only = ["pupil:1"]) -> Option<Pupil> = None;
     };

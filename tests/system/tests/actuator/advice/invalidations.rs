@@ -104,7 +104,6 @@ async fn a_list_that_few_writes_change_is_cured_by_a_tag_of_those() {
     }
 
     #[invalidates(tags = ["overdue"])]
-    #[expect(dead_code, reason = "the workload has only the writes that do not change the list")]
     fn remind() {}
 
     let before = advice(local(), async |round, _| (whole_list(), save(round + 1))).await;
