@@ -83,6 +83,21 @@ fn wrong_count(spice: u64) -> u64 {
     0
 }
 
+#[cached(only = ["recipes_since:{year}"])]
+fn wrong_number(year: u64) -> u64 {
+    0
+}
+
+/// Only the row inside has an annotated write.
+#[derive(Clone, HydraCacheEntity)]
+#[hydracache(entity = "menu")]
+struct Menu(#[hydracache(id)] u64, Recipe);
+
+#[cached(only = ["menu:{id}"])]
+fn menu(id: u64) -> Option<Menu> {
+    None
+}
+
 /// It has no annotated write.
 #[derive(Clone, HydraCacheEntity)]
 #[hydracache(entity = "spice", collection = "spices")]
@@ -97,9 +112,12 @@ fn spices(region: u64) -> Vec<Spice> {
 fn only_a_claimed_tag_that_no_write_invalidates_is_reported() {
     let builder = Runtime::builder().cache(HydraCache::local()).expect_tag("recipes_from:{country}");
     let problems = builder.install().unwrap().problems();
-    assert_eq!(problems.len(), 2, "{problems:#?}");
-    for (function, tag) in [("wrong_list", "`recipes_by:{cook}`"), ("wrong_count", "`recipes_with:{spice}`")]
-    {
+    assert_eq!(problems.len(), 3, "{problems:#?}");
+    for (function, tag) in [
+        ("wrong_list", "`recipes_by:{cook}`"),
+        ("wrong_number", "`recipes_since:{year}`"),
+        ("wrong_count", "`recipes_with:{spice}`"),
+    ] {
         assert!(problems.iter().any(|one| one.contains(function) && one.contains(tag)), "{problems:#?}");
     }
 }

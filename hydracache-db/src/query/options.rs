@@ -146,7 +146,8 @@ macro_rules! only_method {
         /// | a row by a unique column, or by its id with a list inside | `only([])` |
         ///
         /// The query must know its entity, from `for_collection`, `for_entity` or `tagged_by`. Otherwise the
-        /// cache cannot see the rows, and each of their writes must invalidate one of these tags.
+        /// cache cannot see the rows: `only([])` has no effect, and with tags, each write of a row must
+        /// invalidate one of them.
         pub fn only(mut self, tags: impl IntoIterator<Item = hydracache_runtime::Tag>) -> Self {
             self.query_options_mut().tags.only.get_or_insert_default().extend(tags);
             self

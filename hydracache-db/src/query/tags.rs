@@ -33,6 +33,7 @@ pub(crate) struct QueryTags {
 struct RowType {
     id: TypeId,
     name: &'static str,
+    has_collection: bool,
     entities: fn() -> &'static TypeEntities,
     /// The tags that a row declares. `None` for a value of another type.
     tags: fn(&dyn Any) -> Option<TagSet>,
@@ -63,9 +64,13 @@ enum Reach {
 impl QueryTags {
     /// Lets the result take tags from its rows, if they are of the type `E`.
     pub(crate) fn add_entity<E: CacheEntity + 'static>(&mut self) {
+        let collections = other_collections(E::ENTITY, E::COLLECTION).into_iter().chain(E::collection_tag());
+        let others = self.collections.len();
+        self.collections.extend(collections.map(Tag::from));
         self.entity = Some(RowType {
             id: TypeId::of::<E>(),
             name: E::ENTITY,
+            has_collection: self.collections.len() > others,
             entities: entities_of::<E>,
             tags: |value| value.downcast_ref::<E>().map(E::cache_tags),
             has_id: |value| value.downcast_ref::<E>().is_some_and(|row| row.cache_id().is_some()),
@@ -74,8 +79,6 @@ impl QueryTags {
                 None => shown(value.downcast_ref::<E>().into_iter()),
             },
         });
-        let collections = other_collections(E::ENTITY, E::COLLECTION).into_iter().chain(E::collection_tag());
-        self.collections.extend(collections.map(Tag::from));
     }
 
     /// The entity type, if the rows have it. Otherwise the cache cannot see them.
@@ -89,9 +92,14 @@ impl QueryTags {
             && self.entity.is_none_or(|entity| self.looks_up(entity.name));
         match self.only.as_deref() {
             Some([_, ..]) => Reach::Tags,
-            Some([]) if is_lookup => Reach::Tags,
             // No tag at all would stand for rows that the cache cannot see.
-            Some([]) if self.row_type::<T>().is_some() => Reach::Absence,
+            Some([]) if self.row_type::<T>().is_some() => {
+                if is_lookup {
+                    Reach::Tags
+                } else {
+                    Reach::Absence
+                }
+            }
             _ if is_lookup => Reach::Lookup,
             _ => Reach::AnyRow,
         }
@@ -128,16 +136,15 @@ impl QueryTags {
     /// The tags for the entities that the type of the rows holds or names.
     fn of_type<T: 'static>(&self, reach: Reach) -> Vec<Tag> {
         let row_type = self.row_type::<T>();
-        let TypeEntities { outer, inner, hidden, .. } =
-            row_type.map_or_else(entities_named_in::<T>, |known| (known.entities)());
+        let of_type = row_type.map_or_else(entities_named_in::<T>, |known| (known.entities)());
+        let TypeEntities { outer, inner, hidden, .. } = of_type;
         let mut names: Vec<&str> = Vec::new();
         match reach {
-            Reach::Tags => {}
+            Reach::Tags => names.extend(of_type.hidden_inside()),
             Reach::AnyRow => {
                 // The list tags of `collections` stand for the query's own entity.
-                let is_own = |name: &str| {
-                    !self.collections.is_empty() && self.entity.is_some_and(|entity| entity.name == name)
-                };
+                let is_own =
+                    |name: &str| self.entity.is_some_and(|own| own.has_collection && own.name == name);
                 names.extend(outer.iter().filter(|name| !is_own(name)).chain(inner));
             }
             Reach::Lookup | Reach::Absence if row_type.is_some() => names.extend(hidden),
@@ -183,7 +190,7 @@ impl QueryTags {
         let entity = self.entity?;
         let reach = self.reach::<T>(rows);
         let of_absence = match reach {
-            Reach::Absence if self.collections.is_empty() => any_row_of(entity.name),
+            Reach::Absence if !entity.has_collection => any_row_of(entity.name),
             Reach::Absence => lists_of(self.collections.iter()).collect(),
             _ => Vec::new(),
         };

@@ -89,7 +89,7 @@ async fn a_value_adds_the_tags_that_it_declares() {
     db.invalidate_tag("tenant:7").await.unwrap();
     assert!(!is_cached(&db, "user:42").await);
     // A row that was found by name is invalidated with its id.
-    db.cached::<User>().key("by-name:ada").tagged_by::<User>().load(load).await.unwrap();
+    db.cached::<User>().key("by-name:ada").tagged_by::<User>().only([]).load(load).await.unwrap();
     db.invalidate_entity::<User>(43).await.unwrap();
     assert!(is_cached(&db, "by-name:ada").await);
     db.invalidate_entity::<User>(42).await.unwrap();

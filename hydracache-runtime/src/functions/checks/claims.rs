@@ -33,20 +33,27 @@ fn suspects() -> impl Iterator<Item = (&'static CallSite, DeclaredTag)> {
         .flat_map(|&site| site.claimed_tags().into_iter().filter(is_unwritten).map(move |tag| (site, tag)))
 }
 
-/// Whether annotated writes change the rows of the function, and have no other way to invalidate it.
+/// Whether annotated writes may change the rows of the function, and have no other way to invalidate it.
 fn needs_its_tags(site: &CallSite) -> bool {
-    let mut names: Vec<_> = site.type_entities().all().collect();
+    let mut names = site.type_entities().outer.clone();
     let claimed: Vec<_> = site.claimed_tags().iter().map(|tag| tag.written.into()).collect();
     names.extend(entities::declared_by(&claimed).map(|entity| entity.name));
     let has_written_rows = names.iter().any(|name| writes().any(|write| write.row_tag(name).is_some()));
-    has_written_rows && !writes().any(|write| write.may_target(site))
+    // Without an entity, any write may concern the function.
+    (names.is_empty() || has_written_rows) && !writes().any(|write| write.may_target(site))
 }
 
 fn is_unwritten(tag: &DeclaredTag) -> bool {
     // A program need not have a write of all rows, and any row's write invalidates `user:*`.
     let is_wide = entities::collection(tag.written).is_some() || shorthand::is_shorthand(tag.written);
     let template = [tag.template()];
-    !is_wide && !template[0].is_unknown() && !writes().any(|write| write.may_invalidate_tag(&template))
+    // A feed has not started yet. It reports a tag of the derive that its triggers lack.
+    let mut followed = submitted::derives().filter(|entity| entity.table().is_some());
+    let is_of_feed = followed.any(|entity| entity.tags().iter().any(|known| is_met_by(*tag, known)));
+    !is_wide
+        && !is_of_feed
+        && !template[0].is_unknown()
+        && !writes().any(|write| write.may_invalidate_tag(&template))
 }
 
 fn is_met_by(tag: DeclaredTag, template: &str) -> bool {

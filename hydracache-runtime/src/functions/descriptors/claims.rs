@@ -9,6 +9,17 @@ use crate::functions::entity::in_types::TypeEntities;
 use crate::functions::entity::in_values::{Only, Stated};
 use crate::key::tag::{Reserved, Tag, entities};
 
+/// Which writes invalidate a value for the rows that its type hides.
+#[derive(Clone, Copy)]
+pub(in crate::functions) enum HiddenRows {
+    /// Any write of their entities.
+    Open,
+    /// The tags of `only` stand for the post in a `Json<Post>`, but not for its author.
+    OuterClaimed,
+    /// A closure returns their tags.
+    Provided,
+}
+
 impl CallSite {
     /// The entities of its values. A generic function has none here.
     #[inline]
@@ -68,13 +79,13 @@ impl CallSite {
         }
     }
 
-    /// Whether its claim covers the rows that its type hides. With `only = []` and no closure, no tag at all
-    /// would stand for those rows.
-    pub(in crate::functions) fn narrows_hidden_rows(&self) -> bool {
+    /// What its `only` means for the rows that its type hides.
+    pub(in crate::functions) fn claim_of_hidden_rows(&self) -> HiddenRows {
         match self.only() {
-            Some(Only::RowsAndTags) => true,
-            Some(Only::Rows) => self.has_tag_closure(),
-            None => false,
+            Some(_) if self.has_tag_closure() => HiddenRows::Provided,
+            Some(Only::RowsAndTags) => HiddenRows::OuterClaimed,
+            // With `only = []`, no tag at all would stand for them.
+            Some(Only::Rows) | None => HiddenRows::Open,
         }
     }
 
@@ -84,8 +95,14 @@ impl CallSite {
         if self.facts.only.is_some() {
             options.tags.extend(of_type.collections.iter().cloned());
         }
-        if !of_type.hidden.is_empty() && !self.narrows_hidden_rows() {
-            options.tags.extend(of_type.any_hidden_row.iter().cloned());
+        if of_type.hidden.is_empty() {
+            return;
         }
+        let of_any_row = match self.claim_of_hidden_rows() {
+            HiddenRows::Open => &of_type.any_hidden_row[..],
+            HiddenRows::OuterClaimed => &of_type.any_hidden_inner_row,
+            HiddenRows::Provided => &[],
+        };
+        options.tags.extend(of_any_row.iter().cloned());
     }
 }

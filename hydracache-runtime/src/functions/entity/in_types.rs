@@ -1,9 +1,10 @@
 //! The entities that a type holds or names. Any row of them can change a value of that type.
 
 use std::any::TypeId;
-use std::sync::{LazyLock, PoisonError, RwLock};
+use std::hash::BuildHasher as _;
+use std::sync::OnceLock;
 
-use foldhash::HashMap;
+use foldhash::fast::FixedState;
 
 use crate::key::definitions::{Shape, StoredEntity};
 use crate::key::tag::{Tag, entities};
@@ -21,6 +22,8 @@ pub struct TypeEntities {
     pub(crate) any_row: Vec<Tag>,
     /// The same for the `hidden` ones.
     pub(crate) any_hidden_row: Vec<Tag>,
+    /// The same for [`hidden_inside`](Self::hidden_inside).
+    pub(crate) any_hidden_inner_row: Vec<Tag>,
     /// The tags by which only a write of all rows of an `inner` or `hidden` entity invalidates a value. A row
     /// brings them too, but an empty list has no row.
     pub(crate) collections: Vec<Tag>,
@@ -54,11 +57,13 @@ impl TypeEntities {
 
     fn new(outer: Vec<&'static str>, inner: Vec<&'static str>, hidden: Vec<&'static str>) -> Self {
         let hidden = distinct(hidden);
+        let hidden_inside: Vec<_> = hidden.iter().copied().filter(|name| inner.contains(name)).collect();
         let inner_or_hidden = distinct([&inner[..], &hidden].concat());
         let of_collections = inner_or_hidden.iter().flat_map(|name| entities::collections(name, None));
         Self {
             any_row: tags_of_any_row(&distinct([&outer[..], &inner].concat())),
             any_hidden_row: tags_of_any_row(&hidden),
+            any_hidden_inner_row: tags_of_any_row(&hidden_inside),
             collections: of_collections.flat_map(|collection| collection.of_member.clone()).collect(),
             outer: distinct(outer),
             inner: distinct(inner),
@@ -71,19 +76,33 @@ impl TypeEntities {
         self.outer.iter().chain(&self.inner).copied()
     }
 
+    /// The inner entities that are hidden, such as the author of a `Json<Post>`.
+    pub fn hidden_inside(&self) -> impl Iterator<Item = &'static str> {
+        self.hidden.iter().copied().filter(|name| self.inner.contains(name))
+    }
+
     /// Calls `find` only once for each type. This serves the types that no descriptor of a function can keep:
     /// those of generic functions and of queries.
     pub(crate) fn remembered(of: TypeId, sight: Sight, find: &dyn Fn() -> Self) -> &'static Self {
-        static KNOWN: LazyLock<RwLock<HashMap<(TypeId, Sight), &'static TypeEntities>>> =
-            LazyLock::new(RwLock::default);
+        static KNOWN: [OnceLock<Box<Known>>; 256] = [const { OnceLock::new() }; 256];
 
-        if let Some(known) = KNOWN.read().unwrap_or_else(PoisonError::into_inner).get(&(of, sight)) {
-            return known;
+        let key = (of, sight);
+        let mut slot = &KNOWN[usize::from(FixedState::default().hash_one(key).to_le_bytes()[0])];
+        loop {
+            let known = slot.get_or_init(|| Box::new(Known { key, entities: find(), next: OnceLock::new() }));
+            if known.key == key {
+                return &known.entities;
+            }
+            slot = &known.next;
         }
-        let found = find();
-        let mut known = KNOWN.write().unwrap_or_else(PoisonError::into_inner);
-        known.entry((of, sight)).or_insert_with(|| Box::leak(Box::new(found)))
     }
+}
+
+/// A link of a list that only grows, so that the hit of a query reads it without a lock.
+struct Known {
+    key: (TypeId, Sight),
+    entities: TypeEntities,
+    next: OnceLock<Box<Known>>,
 }
 
 /// The paths in the name of a type: `shop::Page` and `shop::User` for `shop::Page<shop::User>`.

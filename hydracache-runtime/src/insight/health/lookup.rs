@@ -40,7 +40,8 @@ impl Lookup {
         // neither.
         let is_wrapper = site.entity().is_none();
         let can_narrow = match found_by {
-            FoundBy::Column(_) => !is_wrapper && site.only().is_none(),
+            FoundBy::Column(_) if is_wrapper => return None,
+            FoundBy::Column(_) => site.only().is_none(),
             FoundBy::DeclaredId(_) | FoundBy::Id(_) => site.only() != Some(Only::RowsAndTags),
         };
         if can_narrow || wide_tag(site, entity).is_some() { Some(lookup) } else { None }

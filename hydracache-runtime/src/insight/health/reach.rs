@@ -50,6 +50,10 @@ pub(super) enum Narrowing {
 impl Narrowing {
     /// `written` is the entity of the write.
     fn of(site: &'static CallSite, written: &'static EntityDescriptor) -> Option<Self> {
+        // No claim spares the writes of rows that the value contains unseen.
+        if site.type_entities().hidden_inside().any(|name| name == written.entity()) {
+            return None;
+        }
         let lookup = Lookup::of(site);
         // The posts of a topic are chosen by that topic, although the write is that of an author.
         let returned = site.entity().and_then(|own| entity_where(|entity| entity.entity() == own.name));

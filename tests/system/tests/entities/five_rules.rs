@@ -271,7 +271,7 @@ impl Read {
                 value.is_empty()
             }
             (Claim::LookupById | Claim::OnlyRows, _) => is_named,
-            (Claim::OnlyTags, _) => false,
+            (Claim::OnlyTags, _) => matches!(holds, Holds::Named(Some(_))),
         };
         is_import || is_contained || may_enter
     }

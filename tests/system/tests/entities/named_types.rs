@@ -104,6 +104,38 @@ async fn only_needs_the_rows_of_a_page() {
 }
 
 #[hydracache::test(audit = false)]
+async fn no_claim_spares_the_writes_of_inner_rows_that_have_no_tag() {
+    #[derive(Clone, HydraCacheEntity)]
+    #[hydracache(entity = "baker", id = u64)]
+    struct Signature;
+    #[derive(Clone, HydraCacheEntity)]
+    #[hydracache(entity = "cake")]
+    struct Cake(#[hydracache(id)] u64, Signature);
+    #[derive(Clone, HydraCacheEntity)]
+    #[hydracache(entity = "pie")]
+    struct Pie(#[hydracache(id)] u64, (Baker,));
+
+    #[cached(only = ["loaf:{id}"])]
+    fn wrapped(id: u64) -> (Loaf,) {
+        (Loaf(id, Baker(1)),)
+    }
+    #[cached(only = ["cakes_of:1"])]
+    fn cakes() -> Vec<Cake> {
+        vec![Cake(1, Signature)]
+    }
+    #[cached(only = ["pies_of:1"], tags = |page| entity_tags(&page.0))]
+    fn pies() -> Page<Pie> {
+        Page(vec![Pie(1, (Baker(1),))])
+    }
+
+    let reads: [fn(); 3] = [|| _ = wrapped(1), || drop(cakes()), || assert_eq!(pies().0[0].1.0.0, 1)];
+    for (at, read) in reads.into_iter().enumerate() {
+        assert!(ends("baker:1", read), "read {at}");
+        assert!(!["loaf:7", "cake:7", "pie:7"].iter().any(|tag| ends(tag, read)), "read {at}");
+    }
+}
+
+#[hydracache::test(audit = false)]
 async fn the_collection_of_an_entity_without_the_derive_means_any_row() {
     #[derive(Clone)]
     struct Sack(u64);

@@ -33,7 +33,7 @@ async fn all<T: hydracache::value::CacheValue>(query: DbQuery<T>, rows: Vec<T>) 
 }
 
 /// Any actor invalidates these.
-const OPEN: [&str; 10] = [
+const OPEN: [&str; 12] = [
     "count",
     "count of collection",
     "list",
@@ -44,6 +44,8 @@ const OPEN: [&str; 10] = [
     "with a list inside",
     "with an unseen row inside",
     "empty with a claim",
+    "with an unseen row and an empty claim",
+    "with an unseen row and a claim",
 ];
 
 /// These contain actor 1, and no other actor changes them.
@@ -61,6 +63,7 @@ const EXACT: [&str; 8] = [
 async fn read(db: &DbCache, name: &str) {
     let actor = Some(Actor(1));
     let play = Some(Play(1, vec![Actor(1)]));
+    let solo = Some(Solo(1, Actor(1)));
     let actors = db.cached::<Actor>().key(name);
     match name {
         "count" => one(db.cached().key(name).tag("actors"), Some(1_u8)).await,
@@ -71,8 +74,10 @@ async fn read(db: &DbCache, name: &str) {
         "by session" => one(db.entity("ticket_stub", 1), actor).await,
         "by id with the collection" => one(db.for_entity(1).key(name).tag("actors"), actor).await,
         "with a list inside" => one(db.for_entity(1).key(name), play).await,
-        "with an unseen row inside" => one(db.entity("solo", 1).key(name), Some(Solo(1, Actor(1)))).await,
+        "with an unseen row inside" => one(db.entity("solo", 1).key(name), solo).await,
         "empty with a claim" => all(db.for_collection::<Actor>().key(name).only([]), Vec::new()).await,
+        "with an unseen row and an empty claim" => one(db.entity("solo", 1).key(name).only([]), solo).await,
+        "with an unseen row and a claim" => one(db.cached().key(name).only(["solo:1".into()]), solo).await,
         "by id" => one(db.for_entity(1).key(name), actor).await,
         "by name of entity" => one(db.entity("actor", 1).key(name), actor).await,
         "in a collection" => one(db.entity("actor", 1).key(name).collection_tag("actors"), actor).await,
@@ -81,7 +86,7 @@ async fn read(db: &DbCache, name: &str) {
         "of parent" => {
             all(db.for_collection().key(name).only([Tag::entity("actors_of", 3)]), vec![Actor(1)]).await;
         }
-        "with a row inside" => one(db.for_entity(1).key(name), Some(Solo(1, Actor(1)))).await,
+        "with a row inside" => one(db.for_entity(1).key(name), solo).await,
         _ => one(db.for_entity(1).key(name).only([]), play).await,
     }
 }
@@ -128,6 +133,16 @@ async fn a_claimed_tag_counts_and_the_row_of_another_namespace_does_not() {
     assert_eq!(invalidated_by(|db| db.invalidate_tag("actors_of:3")).await, ["list", "of parent"]);
     let other = DbCache::new(cache(), "studio");
     assert_eq!(invalidated_by(|_| other.invalidate_entity::<Actor>(7)).await, [""; 0]);
+}
+
+#[hydracache::test(audit = false)]
+async fn the_collection_of_another_entity_does_not_stand_for_its_rows() {
+    let db = DbCache::new(cache(), "stage");
+    let query = db.cached().key("solos").tagged_by::<Solo>().collection_tag("plays");
+    all(query, vec![Solo(1, Actor(1))]).await;
+    assert!(db.cache().contains_key("stage:solos").await);
+    db.invalidate_entity::<Solo>(7).await.unwrap();
+    assert!(!db.cache().contains_key("stage:solos").await);
 }
 
 #[tokio::test]
