@@ -9,9 +9,7 @@ use hydracache::{DiskTier, HydraCache, Runtime, cached};
 use lexopt::prelude::*;
 use sha2::{Digest, Sha256};
 
-const RELEASE: &str = env!("CARGO_PKG_VERSION");
-
-#[cached(name = "vocabulary", key = (RELEASE, hex::encode(Sha256::digest(text))), ttl = "30d")]
+#[cached(name = "vocabulary", key = hex::encode(Sha256::digest(text)), ttl = "30d")]
 fn vocabulary(text: &str) -> usize {
     parse(text).len()
 }

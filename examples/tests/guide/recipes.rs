@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64};
 use std::time::Duration;
 
 use futures_util::future::{join_all, try_join_all};
-use hydracache::nested::untracked_sync;
+use hydracache::nested::untracked;
 use hydracache::prelude::*;
 use hydracache::testing::ManualClock;
 use sha2::{Digest as _, Sha256};
@@ -141,15 +141,15 @@ async fn conditional_get(url: &str, known: Option<Page>) -> Result<Page, Error> 
 
 /// Only a store, which `page` fills.
 #[cached(idle = "1d")]
-fn previous(url: &str) -> Option<Page> {
+async fn previous(url: &str) -> Option<Page> {
     None
 }
 
 #[cached(ttl = |page| page.max_age, unless = |page| page.no_store || page.max_age.is_zero())]
 async fn page(url: &str) -> Result<Page, Error> {
-    let known = untracked_sync(|| previous::peek(url).flatten());
+    let known = untracked(previous::find(url)).await.flatten();
     let page = conditional_get(url, known).await?;
-    previous::put(url, if page.no_store { None } else { Some(page.clone()) }).fire();
+    previous::fill(url, if page.no_store { None } else { Some(page.clone()) }).fire();
     Ok(page)
 }
 

@@ -52,7 +52,7 @@ async fn invalidations_arrive_also_after_the_stream_was_deleted() {
         HydraCache::local().invalidation_bus(bus).build()
     });
     for _ in 0..3 {
-        there.put("user:1", 1, CacheOptions::new().tag("users")).await.unwrap();
+        there.get_or_insert_with("user:1", CacheOptions::new().tag("users"), || async { 1 }).await.unwrap();
         // In later rounds the first attempt can fail. The cache publishes the message again.
         drop(here.invalidate_tag("users").await);
         until("the invalidation arrives", async || !there.contains_key("user:1").await).await;

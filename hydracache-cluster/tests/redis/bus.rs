@@ -15,7 +15,7 @@ fn process(server: &Server) -> HydraCache {
 }
 
 async fn cache(at: &HydraCache) {
-    at.put("user:1", 1, CacheOptions::new().tag("users")).await.unwrap();
+    at.get_or_insert_with("user:1", CacheOptions::new().tag("users"), || async { 1 }).await.unwrap();
 }
 
 async fn until_gone(from: &HydraCache) {

@@ -27,9 +27,14 @@ pub(crate) fn generic_of_std(name: &str) -> Option<(&str, &str)> {
 
 /// Whether the type is made only of primitives and types of the standard library.
 pub(crate) fn is_only_of_std(name: &str) -> bool {
-    let mut paths = name.split(|c| !is_of_word(c) && c != ':');
+    paths_outside_std(name).next().is_none()
+}
+
+/// The paths in the name of a type, without primitives and types of the standard library.
+pub(crate) fn paths_outside_std(name: &str) -> impl Iterator<Item = &str> {
+    let paths = name.split(|c| !is_of_word(c) && c != ':');
     // Only a primitive has no module.
-    paths.all(|path| !path.contains(':') || is_of_std(path))
+    paths.filter(|path| path.contains(':') && !is_of_std(path))
 }
 
 /// The path of a type without its arguments.

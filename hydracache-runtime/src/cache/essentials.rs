@@ -121,11 +121,16 @@ impl HydraCache {
     /// # }
     /// ```
     ///
+    /// Other processes drop their copies of the key, as after an invalidation. So store a value that you have
+    /// only read with [`get_or_load`](Self::get_or_load) or [`fill`](Self::fill): two replicas that `put`
+    /// after each miss keep removing each other's values.
+    ///
     /// # Errors
     ///
     /// Invalid options, [`KeyTooLong`](crate::ErrorKind::KeyTooLong), or
-    /// [`TooLarge`](crate::ErrorKind::TooLarge) in a cache bounded in bytes. After an error the key is
-    /// removed, because the previous value is outdated.
+    /// [`TooLarge`](crate::ErrorKind::TooLarge) in a cache bounded in bytes. After such an error the key is
+    /// removed, because the previous value is outdated. [`NotConfirmed`](crate::ErrorKind::NotConfirmed) if
+    /// other processes could not be told.
     #[doc(alias = "insert", alias = "set")]
     pub fn put<T: Serialize + Clone + Send + Sync + 'static>(
         &self,

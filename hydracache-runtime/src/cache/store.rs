@@ -15,7 +15,7 @@ use crate::invalidation::receipt::WriteReceipt;
 ///
 /// | method | use it for |
 /// |---|---|
-/// | [`put`](Self::put), [`put_encoded`](Self::put_encoded) | a value that you know is current |
+/// | [`put`](Self::put), [`put_encoded`](Self::put_encoded) | a new value. It invalidates the copies of other processes. |
 /// | [`fill_token`](Self::fill_token), then [`fill`](Self::fill) | a value that you read from the source yourself. Take the token before you read. If the key is invalidated in between, `fill` stores nothing. |
 /// | [`write_intent`](Self::write_intent), then its [`put`](WriteIntent::put) | a value that you write to the source. Take the intent before you write. If the key changes in between, `put` removes the entry instead. |
 impl HydraCache {

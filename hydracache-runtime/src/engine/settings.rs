@@ -50,6 +50,10 @@ pub(crate) struct CacheConfig {
     pub(crate) near_ttl: Duration,
     /// A failed call may return a stale value that the second tier cannot confirm.
     pub(crate) serves_unverified_stale: bool,
+    /// What a function without a `version` has computed is shared with other builds.
+    pub(crate) keeps_across_builds: bool,
+    /// Its second tier stores no names of markers, and so needs no digests of secret keys.
+    pub(crate) has_tier_that_hides_keys: bool,
     pub(crate) context_hooks: Vec<ContextHook>,
     /// Holds back the threads of the cache. Other parts refer to it weakly, because the work that it is going
     /// to start holds those parts.

@@ -3,6 +3,7 @@
 use std::{mem, slice};
 
 use crate::base::time::position::CachePosition;
+use crate::key::tag::Reserved;
 
 /// What a message invalidates in every cache that receives it.
 ///
@@ -74,9 +75,33 @@ impl CacheInvalidation {
         self.each().iter().filter(|one| !one.is_internal()).count() as u64
     }
 
+    /// The invalidation of a key that has got a new value. Its mark lets receivers count it apart. To a
+    /// receiver of 0.1.34, the mark is a tag that no entry has.
+    pub(crate) fn of_put(key: &str) -> Self {
+        Self::Batch(vec![Self::Tag(Reserved::Put.text().to_owned()), Self::Key(key.to_owned())])
+    }
+
+    /// Whether it only says that the next invalidation is [that of a `put`](Self::of_put).
+    pub(crate) fn is_mark_of_put(&self) -> bool {
+        matches!(self, Self::Tag(tag) if Reserved::Put.matches(tag))
+    }
+
+    /// How many of the [counted](Self::count) invalidations are those of a `put`.
+    pub(crate) fn puts(&self) -> u64 {
+        self.each().windows(2).filter(|pair| pair[0].is_mark_of_put()).count() as u64
+    }
+
+    /// The invalidation of a `put` without its mark. Any other one is returned as it is.
+    pub(crate) fn without_mark_of_put(self) -> Self {
+        match self.each() {
+            [mark, key] if mark.is_mark_of_put() => key.clone(),
+            _ => self,
+        }
+    }
+
     /// Whether the cache has added it to what the caller asked for.
     pub(crate) fn is_internal(&self) -> bool {
-        matches!(self, Self::Tag(tag) if crate::key::tag::Reserved::is_internal(tag))
+        matches!(self, Self::Tag(tag) if Reserved::is_internal(tag))
     }
 }
 

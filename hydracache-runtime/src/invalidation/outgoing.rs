@@ -3,9 +3,10 @@
 use std::borrow::Cow;
 
 use super::CacheInvalidation;
+use crate::key::definitions::has_memory_only;
 use crate::key::tag;
 use crate::key::zones::without_zones;
-use crate::key::{STORED_KEY_BYTES, Writer, check_key, stored, whole_segments};
+use crate::key::{STORED_KEY_BYTES, Writer, check_key, secret, stored, whole_segments};
 
 impl CacheInvalidation {
     /// The same invalidation with stored forms and without time zones, or a wider one. A string over the
@@ -29,6 +30,25 @@ impl CacheInvalidation {
                 Some(Self::Batch(all.iter().cloned().map(Self::outgoing).collect()))
             }
             _ => None,
+        }
+    }
+
+    /// An [`outgoing`](Self::outgoing) invalidation without the arguments of `memory_only` functions, for a
+    /// bus or an outbox. `cache` is the id of its engine.
+    pub(crate) fn concealed(self, cache: u64) -> Self {
+        if !has_memory_only() {
+            return self;
+        }
+        match self {
+            Self::Key(key) => Self::Key(secret::concealed(cache, &key).unwrap_or(key)),
+            Self::Expire(key) => Self::Expire(secret::concealed(cache, &key).unwrap_or(key)),
+            // A digest has no prefixes, so the whole function is invalidated.
+            Self::Prefix(mut prefix) if secret::has_secret(Some(cache), &prefix) => {
+                prefix.truncate(prefix.find(':').unwrap_or(prefix.len()));
+                Self::Prefix(prefix)
+            }
+            Self::Batch(all) => Self::Batch(all.into_iter().map(|one| one.concealed(cache)).collect()),
+            other => other,
         }
     }
 

@@ -8,6 +8,7 @@ use std::time::Duration;
 use smallvec::SmallVec;
 
 use crate::base::error::{CacheResult, Error, ErrorKind};
+use crate::base::secrets::masked;
 use crate::base::sync::worker::only_thread_of_runtime;
 use crate::base::sync::{Handle, block_on};
 use crate::base::time::position::CachePosition;
@@ -109,7 +110,7 @@ impl<T> WriteReceipt<T> {
         // A task runs it, because the invalidation must be published even if the receipt is dropped.
         runtime.spawn(async move {
             resolver.finish(publish.await.map_err(|error| {
-                tracing::warn!(%error, "an invalidation could not be published to other processes");
+                tracing::warn!(error = %masked(&error), "an invalidation could not be published to other processes");
                 let message = format!(
                     "invalidated in this process, but other processes do not know of it: {error}; invalidate again"
                 );
@@ -136,7 +137,7 @@ impl<T> WriteReceipt<T> {
     /// Ignores the result. An error of the write in this process, such as a key that is too long, is logged.
     pub fn fire(self) {
         if let Some(Err(error)) = self.local {
-            tracing::warn!(%error, "a write to the cache failed, and its caller ignores the result");
+            tracing::warn!(error = %masked(&error), "a write to the cache failed, and its caller ignores the result");
         }
     }
 

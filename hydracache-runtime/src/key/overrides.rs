@@ -44,6 +44,11 @@ impl Overrides {
         Some(listed)
     }
 
+    /// Whether any runtime has listed settings.
+    pub(super) fn are_used() -> bool {
+        ARE_USED.load(Ordering::Acquire)
+    }
+
     /// The settings for a key or a namespace in one cache.
     pub(crate) fn of_key(cache: u64, key: &str) -> Self {
         function_of(key).map(|function| Self::of(Some(cache), function)).unwrap_or_default()
@@ -53,7 +58,7 @@ impl Overrides {
     /// wins. But `memory_only` holds if any of them has set it.
     pub(super) fn of(cache: Option<u64>, function: &str) -> Self {
         let mut found = Self::default();
-        if !ARE_USED.load(Ordering::Acquire) {
+        if !Self::are_used() {
             return found;
         }
         for listed in ALL.lock().iter().filter_map(Weak::upgrade) {

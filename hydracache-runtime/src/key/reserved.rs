@@ -38,17 +38,23 @@ spellings! {
     /// | `Unknown` | `%unknown:` | no entry: it replaces a tag with a list in a placeholder, and a value that has it is not stored | nothing. A write that has it flushes the cache |
     /// | `Spellings` | `%spellings:HASH` | an entry whose key ignores case | a write of any case variant of the key |
     /// | `Zones` | `%zones:HASH` | an entry whose key has a time zone or an unnamed type | a write of the key in any zone or type |
+    /// | `Digest` | `%key:SHA256` | an entry of a `memory_only` function in a shared cache, see `secret.rs` | a write of its key in another process |
+    /// | `PlainKeys` | `db:%*:%plain:FUNCTION` | no entry: it is a marker of those entries in a second tier | a write of any key of the function in a process where that is not `memory_only` |
+    /// | `Put` | `db:%*:%put` | no entry: in a message, it says that the next key is that of a `put` | nothing |
     /// | `BeginOfWrite`, `EndOfWrite` | `%write:begin` | no entry | a write that takes several messages, as its first and last tag |
     Members = "db:%*:%members:",
     AnyRow = "db:%*:%row:",
     Absence = "db:%*:%absence:",
     InnerRow = "db:%*:%shown:",
+    PlainKeys = "db:%*:%plain:",
+    Put = "db:%*:%put",
     Query = "db:%*:",
     List = "%list:",
     Every = "%every",
     Unknown = "%unknown:",
     Spellings = "%spellings:",
     Zones = "%zones:",
+    Digest = "%key:",
     BeginOfWrite = "%write:begin",
     EndOfWrite = "%write:end",
 }

@@ -6,6 +6,7 @@ use std::task::{Context, Poll};
 
 use super::call::Call;
 use crate::base::error::CacheResult;
+use crate::base::secrets::masked;
 use crate::engine::{Engine, LoadMode};
 use crate::invalidation::receipt::WriteReceipt;
 
@@ -40,6 +41,6 @@ impl Publishing {
 fn log_failure(published: CacheResult<()>) {
     if let Err(error) = published {
         // The queue warns once for the whole outage.
-        tracing::debug!(%error, "other processes may keep the value from before a `refresh` for a while");
+        tracing::debug!(error = %masked(&error), "other processes may keep the value from before a `refresh` for a while");
     }
 }

@@ -13,6 +13,7 @@ use super::loader_frame::LoaderFrame;
 use super::request::has_its_key;
 use super::{Call, Leader};
 use crate::base::platform::{EventLoop, sendable};
+use crate::base::secrets::masked;
 use crate::base::sync::{Arc, Handle, PlainMutex, block_on, start_thread};
 use crate::engine::interfaces::loader::Body;
 use crate::engine::{Engine, Frame, Function, Refreshing, TaskScope};
@@ -143,7 +144,7 @@ pub(crate) fn spawn_blocking_refresh(
         } else if let Some(runtime) = runtime {
             runtime.spawn_blocking(run);
         } else if let Err(error) = start_thread("hydracache-refresh", run) {
-            tracing::warn!(%error, "a value could not be refreshed");
+            tracing::warn!(error = %masked(&error), "a value could not be refreshed");
         }
     }));
 }

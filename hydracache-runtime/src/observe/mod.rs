@@ -14,7 +14,6 @@
 //! | `catch_ups.rs` | the waits of `catch_up` |
 //! | `tracer.rs` | nothing: it passes invalidations and their misses on |
 //! | `seen_tags.rs` | the tags that entries have had |
-//! | `secrets.rs` | nothing: it masks the URLs in errors |
 //! | `journal.rs` | invalidations and failed loads of all caches, with their author |
 
 mod absences;
@@ -25,7 +24,6 @@ pub(crate) mod journal;
 mod recent;
 mod recording;
 mod reloads;
-mod secrets;
 mod seen_tags;
 mod tracer;
 
@@ -43,7 +41,6 @@ pub(crate) use catch_ups::{CatchUpWait, CatchUps};
 pub(crate) use recent::Recent;
 pub(crate) use recording::{broken_dependency, has_lagged, observe, usual_entries, why_unusable};
 pub(crate) use reloads::Reloads;
-pub(crate) use secrets::without_secrets;
 pub(crate) use tracer::Tracer;
 
 /// How many removed entries a cache can explain in detail.

@@ -4,6 +4,7 @@ use std::fmt;
 
 use super::finding::Finding;
 use super::kinds::{Harm, ProblemKind};
+use crate::base::secrets::masked;
 
 /// The first case of a lasting mistake.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -34,10 +35,11 @@ impl Problem {
     }
 }
 
+/// The sentence for the log and for lists of problems, with the secrets of URLs masked.
 impl fmt::Display for Problem {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         // The fix of a finding continues the sentence. The fix of a kind is a sentence of its own.
         let separator = if self.finding.fix.is_some() { "; " } else { ". " };
-        write!(f, "{}{separator}{}", self.text(), self.fix())
+        f.write_str(&masked(&format_args!("{}{separator}{}", self.text(), self.fix())))
     }
 }

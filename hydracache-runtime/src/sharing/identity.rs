@@ -1,9 +1,12 @@
 //! The rule: **a process takes a value of another process only if its own code would have made it**, with at
 //! least the same tags. Records of a second tier and answers of an owner both ask here.
+//!
+//! Most values do not even reach another build, see [`Audience`].
 
 use std::collections::BTreeSet;
 
 use super::terms::Terms;
+use crate::base::build;
 use crate::dependency::{Kind, Name};
 use crate::key::Definition;
 use crate::key::definitions::Declared;
@@ -11,6 +14,44 @@ use crate::key::overrides::Overrides;
 
 /// The high half of the words that carry definitions. They sort after every term.
 const OF_DEFINITION: u64 = 0xFFFF_FFFF << 32;
+
+/// Who may use what a load of a key computes.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Audience {
+    AllBuilds,
+    /// The key is of a function without a `version`. The digest of its body does not show a change in a
+    /// constant or in another function.
+    Build(u64),
+    /// The same, in a program whose build is unknown.
+    ThisProcess,
+}
+
+impl Audience {
+    /// For a key or a namespace.
+    pub(crate) fn of(key: &str, keeps_across_builds: bool) -> Self {
+        if keeps_across_builds || !lacks_version(key) {
+            return Self::AllBuilds;
+        }
+        build::id().map_or(Self::ThisProcess, Self::Build)
+    }
+
+    /// The version that a call names to the owner of its key. `None` if no owner may be asked.
+    ///
+    /// A build stands in the place of the version. So an owner of another build has no such loader, even one
+    /// of 0.1.34, and declines before it loads.
+    pub(crate) fn version_for_owner(self, stated: u32) -> Option<u32> {
+        match self {
+            Self::AllBuilds => Some(stated),
+            Self::Build(id) => Some((id >> 32) as u32 | 1 << 31),
+            Self::ThisProcess => None,
+        }
+    }
+}
+
+/// Whether a key or a namespace is of a function of this process that states no `version`.
+pub(super) fn lacks_version(key: &str) -> bool {
+    Declared::of(key).is_some_and(|function| function.body != 0)
+}
 
 /// What another process says about the making of a value.
 pub(super) struct Identity {

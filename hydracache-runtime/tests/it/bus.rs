@@ -15,7 +15,7 @@ use crate::support::{plain, soon, tagged};
 over_every_bus! {
     an_invalidation_removes_exactly_the_same_entries_in_other_caches,
     each_of_several_invalidated_tags_has_its_own_event,
-    storing_is_not_sent_to_other_caches,
+    a_load_or_a_fill_is_not_sent_to_other_caches,
     values_are_never_sent,
     a_cache_ignores_its_own_messages,
     a_rejected_call_is_not_published,
@@ -91,7 +91,7 @@ const INVALIDATIONS: [(&str, Invalidate, CacheEventKind, &[&str]); 14] = [
 /// Stores the key of the typed cache, its neighbours, and an entry with its own tag.
 fn fill(node: &mut Node) {
     node.hold(&KEYS[..3]);
-    node.cache.put("other", 1_u8, tagged("u")).local().unwrap();
+    crate::bus_support::store(&node.cache, "other", 1_u8, tagged("u"));
     crate::support::read_all(&mut node.events);
 }
 
@@ -117,8 +117,8 @@ async fn an_invalidation_removes_exactly_the_same_entries_in_other_caches(
     for way in ["clear", "invalidate_namespace"] {
         let [a, mut b, mut c] = three_of(&bus, way);
         for other in [&b, &c] {
-            other.cache.typed::<u8>("n:s").put("k", 1, plain()).local().unwrap();
-            other.cache.typed::<u8>("n").put("k", 1, plain()).local().unwrap();
+            crate::bus_support::store_in(&other.cache.typed::<u8>("n:s"), "k", 1);
+            crate::bus_support::store_in(&other.cache.typed::<u8>("n"), "k", 1);
         }
         match way {
             "clear" => a.cache.typed::<u8>("n:s").clear().fire(),
@@ -144,12 +144,12 @@ async fn each_of_several_invalidated_tags_has_its_own_event(bus: Arc<impl CacheI
     assert_eq!(a.stats().distributed_invalidations_published, 4);
 }
 
-async fn storing_is_not_sent_to_other_caches(bus: Arc<impl CacheInvalidationBus>) {
+async fn a_load_or_a_fill_is_not_sent_to_other_caches(bus: Arc<impl CacheInvalidationBus>) {
     let (a, mut b) = two(&bus);
     b.hold(&["k"]);
-    a.cache.put("k", 9_u8, tagged("t")).await.unwrap();
+    a.cache.get_or_insert_with("k", tagged("t"), || async { 9_u8 }).await.unwrap();
     let bytes = a.cache.get_encoded("k").await.unwrap().unwrap();
-    a.cache.put_encoded("k", bytes, tagged("t")).await.unwrap();
+    assert!(a.cache.fill_encoded(&a.cache.fill_token("k").unwrap(), bytes, tagged("t")).unwrap());
     a.cache.remove("absent before the load").await.unwrap();
     a.cache.get_or_insert_with("loaded", plain(), || async { 9_u8 }).await.unwrap();
     assert!(a.cache.fill(&a.cache.fill_token("filled").unwrap(), 9_u8, plain()).unwrap());

@@ -39,7 +39,7 @@ impl Bombs {
 
     fn put(&self, node: &Node, key: &str) {
         let bomb = Arc::new(self.bomb());
-        node.cache.typed_memory_only::<Arc<Bomb>>("bombs").put(key, bomb, plain()).local().unwrap();
+        crate::bus_support::store_in(&node.cache.typed_memory_only::<Arc<Bomb>>("bombs"), key, bomb);
     }
 
     fn arm(&self) {
@@ -131,7 +131,7 @@ async fn dropped_on_the_thread_of_the_bus(removed: Bombs) {
     let (begun, begins) = mpsc::channel();
     let (go, going) = mpsc::channel();
     let slow = Arc::new(Slow { begun, go: Mutex::new(going), _last: removed.bomb() });
-    b.cache.typed_memory_only("slow").put("1", slow, plain()).local().unwrap();
+    crate::bus_support::store_in(&b.cache.typed_memory_only("slow"), "1", slow);
     a.cache.remove("slow:1").await.unwrap();
     begins.recv_timeout(seconds(20)).expect("the thread of the bus drops the value");
     a.hold(&["k"]);

@@ -25,7 +25,7 @@ fn join(bus: &Arc<impl CacheInvalidationBus>) -> HydraCache {
 async fn assert_no_flush(name: &str, bus: Arc<impl CacheInvalidationBus>, tags: u32) {
     let gate = Gated::before(Arc::clone(&bus) as _);
     let (a, b) = (join(&gate), join(&bus));
-    b.put("other", 1_u8, tagged("other")).await.unwrap();
+    crate::bus_support::store(&b, "other", 1_u8, tagged("other"));
     let mut last = b.subscribe_tag("last");
     let began = Instant::now();
     for n in 0..tags {

@@ -93,7 +93,7 @@ fn invalidate_in_every_way(cache: &HydraCache) {
 
 /// Checks that reads and writes work at once.
 async fn assert_serves(cache: &HydraCache) {
-    soon(cache.put("served", 1_u8, plain())).await.unwrap();
+    cache.put("served", 1_u8, plain()).local().unwrap();
     assert_eq!(soon(cache.get::<u8>("served")).await.unwrap(), Some(1));
     assert_eq!(soon(cache.get_or_insert_with("loaded", plain(), || async { 2_u8 })).await.unwrap(), 2);
     let token = cache.fill_token("filled").unwrap();

@@ -47,8 +47,7 @@ async fn fire_does_not_wait_for_the_bus() {
     a.hold(&["k"]);
     assert!(a.cache.remove("k").local().unwrap());
     a.cache.invalidate_tag("t").fire();
-    let put = a.cache.put("k", 1_u8, plain());
-    soon(put).await.unwrap();
+    a.hold(&["k"]);
     bus.let_pass(3);
     assert_eq!(b.remote_of(TagInvalidated).await.tag(), Some("t"));
 }

@@ -34,7 +34,7 @@ async fn a_cache_that_is_too_slow_flushes_and_counts_the_lag() {
     b.hold(&KEYS);
     let (go, wait) = mpsc::channel();
     let slow = Slow(Arc::new(Ending(Mutex::new(wait))));
-    b.cache.typed_memory_only("v").put("slow", slow, plain()).await.unwrap();
+    crate::bus_support::store_in(&b.cache.typed_memory_only("v"), "slow", slow);
     a.cache.remove("v:slow").await.unwrap();
     for n in 0..50 {
         a.cache.remove(format!("absent {n}")).await.unwrap();

@@ -93,7 +93,7 @@ async fn a_bus_that_rejects_everything_does_not_keep_the_thread_alive() {
     let never_ends = async {
         let (bus, fate) = Stuck::new(in_memory(16), Some(Endless::Pends), None);
         let cache = on(bus);
-        cache.put("k", 1_u8, plain()).await.unwrap();
+        crate::bus_support::store(&cache, "k", 1_u8, plain());
         let waiting = [cache.remove("k"), cache.remove("k")];
         fate.stuck().await;
         drop(cache);

@@ -11,8 +11,8 @@ use std::time::Instant;
 
 use hydracache_runtime::testing::{FaultyBus, ManualClock};
 use hydracache_runtime::{
-    CacheEvent, CacheEventKind, CacheEventOrigin, CacheEvents, CacheInvalidationBus, CacheStats, HydraCache,
-    InMemoryFramedInvalidationBus, InMemoryInvalidationBus,
+    CacheEvent, CacheEventKind, CacheEventOrigin, CacheEvents, CacheInvalidationBus, CacheOptions,
+    CacheStats, HydraCache, InMemoryFramedInvalidationBus, InMemoryInvalidationBus, TypedCache,
 };
 
 use crate::support::{plain, seconds, soon, tagged};
@@ -118,6 +118,20 @@ pub(crate) async fn driven<F: Future>(clock: &ManualClock, future: F) -> F::Outp
     }
 }
 
+/// Stores a value without a message to the other caches.
+pub(crate) fn store<T>(cache: &HydraCache, key: &str, value: T, options: CacheOptions)
+where
+    T: serde::Serialize + Clone + Send + Sync + 'static,
+{
+    // The invalidation of another key can refuse a fill.
+    while !cache.fill(&cache.fill_token(key).unwrap(), value.clone(), options.clone()).unwrap() {}
+}
+
+/// As [`store`], in a typed view.
+pub(crate) fn store_in<T: Clone + Send + Sync + 'static>(view: &TypedCache<T>, key: &str, value: T) {
+    while !view.fill(&view.fill_token(key).unwrap(), value.clone(), plain()).unwrap() {}
+}
+
 impl Node {
     pub(crate) fn stats(&self) -> CacheStats {
         self.cache.stats()
@@ -126,7 +140,7 @@ impl Node {
     /// Stores a value with the tag `t` under each key, and discards the events.
     pub(crate) fn hold(&mut self, keys: &[&str]) {
         for key in keys {
-            self.cache.put(key, 1_u8, tagged("t")).local().unwrap();
+            store(&self.cache, key, 1_u8, tagged("t"));
         }
         let stored = crate::support::kinds(&mut self.events);
         assert!(stored.len() >= keys.len());
@@ -233,7 +247,7 @@ pub(crate) async fn settled(nodes: &mut [Node]) {
 pub(crate) async fn assert_linked(from: &Node, to: &mut Node) {
     for round in 0..3_u8 {
         let key = format!("linked {round}");
-        to.cache.put(&key, 1_u8, plain()).local().unwrap();
+        store(&to.cache, &key, 1_u8, plain());
         driven(&to.clock.clone(), from.cache.remove(&key)).await.unwrap();
         to.lose(&[&key]).await;
     }

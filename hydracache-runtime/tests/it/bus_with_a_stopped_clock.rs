@@ -86,7 +86,7 @@ async fn reads_and_writes_do_not_wait_for_a_failing_bus() {
     a.hold(&["k"]);
     assert_eq!(soon(a.cache.get::<u8>("k")).await.unwrap(), Some(1));
     assert_eq!(soon(a.cache.get_or_insert_with("l", plain(), || async { 2_u8 })).await.unwrap(), 2);
-    soon(a.cache.put("m", 3_u8, plain())).await.unwrap();
+    a.hold(&["m"]);
     assert_eq!(soon(a.cache.diagnostics()).await.unpublished_invalidations, 1);
     assert_eq!(a.stats().distributed_invalidations_published, 0);
 }

@@ -31,7 +31,7 @@ async fn an_invalidation_reaches_all_other_nodes() {
     let (a, b) = (member(&cluster, "a").await, member(&cluster, "b").await);
     let c = HydraCache::client().shared_cluster(cluster).node_id("c").connect().await.unwrap();
     for cache in [&a, &b, &c] {
-        cache.put("user:42", 42_u64, tagged("users")).await.unwrap();
+        crate::bus_support::store(cache, "user:42", 42_u64, tagged("users"));
     }
     let (mut at_b, mut at_c) = (b.subscribe_mutations(), c.subscribe_mutations());
     a.invalidate_tag("users").await.unwrap();
@@ -61,7 +61,7 @@ async fn a_replaced_process_can_neither_join_nor_leave_nor_invalidate_elsewhere(
     assert!(new.cluster_diagnostics().unwrap().lifecycle.is_running());
 
     for cache in [&old, &other] {
-        cache.put("user:42", 42_u64, tagged("users")).await.unwrap();
+        crate::bus_support::store(cache, "user:42", 42_u64, tagged("users"));
     }
     let refused = soon(async { old.invalidate_tag("users").await }).await;
     assert_says(refused, ErrorKind::NotConfirmed, &["generation 10", "replaced"]);
@@ -77,7 +77,7 @@ async fn a_replaced_process_can_neither_join_nor_leave_nor_invalidate_elsewhere(
 async fn a_cache_that_has_left_still_gets_invalidations() {
     let cluster = cluster();
     let (a, b) = (member(&cluster, "a").await, member(&cluster, "b").await);
-    b.put("user:42", 42_u64, tagged("users")).await.unwrap();
+    crate::bus_support::store(&b, "user:42", 42_u64, tagged("users"));
     let left = b.leave_cluster().await.unwrap().expect("it was a member");
     assert_eq!(left.node_id(), "b");
     assert!(b.cluster_diagnostics().unwrap().lifecycle.is_stopped());

@@ -99,7 +99,7 @@ async fn a_closed_bus_is_retried_only_after_a_pause() {
     let bus = Arc::new(HookedBus::new().subscribing(|_| false));
     let (a, b) = two(&bus);
     for n in 0..500_u32 {
-        a.cache.put(n.to_string(), n, plain()).await.unwrap();
+        crate::bus_support::store(&a.cache, &n.to_string(), n, plain());
         a.cache.remove(n.to_string()).await.unwrap();
     }
     assert!(bus.subscriptions() <= 4, "{} subscriptions, although no time has passed", bus.subscriptions());

@@ -55,7 +55,7 @@ async fn fill(cache: &HydraCache) {
     };
     runtime(cache).scope(all).await;
     for key in ["it.users:7", "it.users@x:7", "it.users"] {
-        cache.put(key, 1_u32, plain()).await.unwrap();
+        crate::bus_support::store(cache, key, 1_u32, plain());
     }
 }
 

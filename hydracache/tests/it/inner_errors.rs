@@ -139,7 +139,7 @@ async fn the_manual_api_has_the_same_rule() {
 
 #[tokio::test]
 async fn an_ok_that_postcard_cannot_encode_is_stored() {
-    #[derive(Clone, serde::Serialize, serde::Deserialize)]
+    #[derive(Debug, Clone, serde::Serialize, serde::Deserialize)]
     struct Flat {
         #[serde(flatten)]
         rest: std::collections::BTreeMap<String, u8>,

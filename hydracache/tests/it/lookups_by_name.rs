@@ -20,7 +20,7 @@ fn ends<T>(tag: &str, call: impl Fn() -> T) -> bool {
     })
 }
 
-#[derive(Clone, serde::Serialize, serde::Deserialize, HydraCacheEntity)]
+#[derive(Debug, Clone, serde::Serialize, serde::Deserialize, HydraCacheEntity)]
 #[hydracache(entity = "pilot", collection = "pilots")]
 struct Pilot(#[hydracache(id)] i64);
 

@@ -65,6 +65,7 @@ mod reference_cluster;
 mod reference_events;
 mod refresh_queue;
 mod renewing;
+mod replicas_on_a_bus;
 mod reports;
 mod returned_futures;
 mod row_tags;

@@ -60,3 +60,15 @@ async fn an_error_of_the_manual_api_shows_its_key() {
         assert!(error.contains(key), "{error}");
     }
 }
+
+#[test]
+fn the_log_masks_the_query_of_a_url() {
+    let cache = hydracache::HydraCache::local().max_bytes(1 << 10).build();
+    let (key, large) = ("https://api.test/report?key=sk_live_1", "x".repeat(1 << 20));
+    let (log, _guard) = Log::of_this_thread();
+    cache.put(key, large.clone(), hydracache::CacheOptions::new()).fire();
+    let load = cache.get_or_insert_with(key, hydracache::CacheOptions::new(), || async { large });
+    tokio::runtime::Builder::new_current_thread().build().unwrap().block_on(load).unwrap();
+    assert_eq!(log.count(&["report?key=***"]), 2, "{}", log.text());
+    assert!(!log.text().contains("sk_live"), "{}", log.text());
+}

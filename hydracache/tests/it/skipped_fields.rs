@@ -125,3 +125,30 @@ async fn the_user_can_share_it_anyway() {
     hydracache::value::share_anyway::<Memo>();
     assert!(is_shared(vec![Memo::default()]).await);
 }
+
+/// The flag fits into the padding, so the size of the struct does not show it.
+#[derive(Clone, Serialize, Deserialize)]
+struct Member<const ID: u8> {
+    id: i32,
+    name: String,
+    #[serde(skip)]
+    suspended: bool,
+}
+
+#[cached]
+fn members() -> Vec<Member<1>> {
+    vec![Member { id: 7, name: "Ada".into(), suspended: true }]
+}
+
+#[cached(tier_only)]
+fn large_member() -> Member<2> {
+    Member { id: 7, name: "Ada".into(), suspended: true }
+}
+
+#[test]
+fn the_value_of_a_function_needs_a_trait_for_the_comparison_or_the_word_of_the_user() {
+    assert_eq!(loads_and_refusals(|| members()[0].suspended), [(1, 1); 2]);
+    assert_eq!(loads_and_refusals(|| large_member().suspended), [(1, 1); 2]);
+    hydracache::value::share_anyway::<Member<1>>();
+    assert_eq!(loads_and_refusals(|| members()[0].id == 7), [(1, 0), (0, 0)]);
+}

@@ -9,9 +9,9 @@ use serde::{Deserialize, Serialize};
 
 use crate::samples::write_records;
 use crate::shared_samples::redis_records;
-use crate::tier_samples::{remove_gitignore, runtime, with_disk};
+use crate::tier_samples::{remove_gitignore, runtime, sample_on_disk};
 
-#[derive(Clone, Serialize, Deserialize, HydraCacheEntity)]
+#[derive(Debug, Clone, Serialize, Deserialize, HydraCacheEntity)]
 #[hydracache(entity = "pilot", collection = "pilots", tags = ["base:{base}"])]
 struct Pilot {
     #[hydracache(id)]
@@ -21,7 +21,7 @@ struct Pilot {
 }
 
 /// It has no collection.
-#[derive(Clone, Serialize, Deserialize, HydraCacheEntity)]
+#[derive(Debug, Clone, Serialize, Deserialize, HydraCacheEntity)]
 #[hydracache(entity = "plane")]
 struct Plane {
     #[hydracache(id)]
@@ -81,6 +81,6 @@ pub async fn write(folder: &Path, redis: &str) -> Result<()> {
     let records = redis_records(redis, async |cache| with_source(cache, 'a').await.map(drop)).await?;
     write_records(&folder.join("redis_entities.txt"), records)?;
     let disk = folder.join("disk_entities");
-    with_source(&with_disk(&disk), 'a').await?;
+    with_source(&sample_on_disk(&disk), 'a').await?;
     remove_gitignore(&disk)
 }

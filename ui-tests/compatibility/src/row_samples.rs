@@ -11,7 +11,7 @@ use crate::samples::write_records;
 use crate::shared_samples::redis_records;
 use crate::tier_samples::runtime;
 
-#[derive(Clone, Serialize, Deserialize, HydraCacheEntity)]
+#[derive(Debug, Clone, Serialize, Deserialize, HydraCacheEntity)]
 #[hydracache(entity = "cook", collection = "cooks")]
 struct Cook {
     #[hydracache(id)]
@@ -19,7 +19,7 @@ struct Cook {
     source: char,
 }
 
-#[derive(Clone, Serialize, Deserialize, HydraCacheEntity)]
+#[derive(Debug, Clone, Serialize, Deserialize, HydraCacheEntity)]
 #[hydracache(entity = "dish")]
 struct Dish {
     #[hydracache(id)]

@@ -41,6 +41,13 @@ pub fn bus_messages() -> Vec<(&'static str, CacheInvalidationMessage)> {
         ("flush", CacheInvalidation::Flush),
         ("position", CacheInvalidation::Position),
         (
+            "put",
+            CacheInvalidation::Batch(vec![
+                CacheInvalidation::Tag("db:%*:%put".to_owned()),
+                CacheInvalidation::Key(text()),
+            ]),
+        ),
+        (
             "batch",
             CacheInvalidation::Batch(vec![CacheInvalidation::Key(text()), CacheInvalidation::Tag(text())]),
         ),

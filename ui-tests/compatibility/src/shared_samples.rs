@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result};
 use hydracache::cluster::{ClusterCandidate, ClusterGeneration};
-use hydracache::{CacheOptions, HydraCache};
+use hydracache::{CacheOptions, HydraCache, LocalBuilder};
 use hydracache_cluster::core::{Command, Invalidations, Member, MemberConfig, Message, ProcessId, TICK};
 use hydracache_cluster::raft::{Members, SavedLog};
 use hydracache_cluster::registry::{JoinId, NodeChange, NodeStart};
@@ -15,7 +15,7 @@ use hydracache_cluster::{HydraCluster, RedisTier};
 use redis::Commands as _;
 
 use crate::samples::{Profile, profile, write_records};
-use crate::unique_name;
+use crate::{for_all_builds, unique_name};
 
 /// The id of the cluster in the messages.
 pub const CLUSTER: u128 = 7;
@@ -38,10 +38,11 @@ pub async fn write(folder: &Path, redis: &str) -> Result<()> {
 
 /// A cache with Redis as its second tier.
 pub fn with_tier(url: &str, prefix: &str) -> HydraCache {
-    HydraCache::local()
-        .tier(RedisTier::connect(url).prefix(prefix))
-        .tier_timeout(Duration::from_secs(30))
-        .build()
+    on_redis(HydraCache::local(), url, prefix)
+}
+
+fn on_redis(settings: LocalBuilder, url: &str, prefix: &str) -> HydraCache {
+    settings.tier(RedisTier::connect(url).prefix(prefix)).tier_timeout(Duration::from_secs(30)).build()
 }
 
 /// Reads a shared value. If it is missing, the source has one of this length.
@@ -70,7 +71,7 @@ pub(crate) async fn redis_records(
     read: impl AsyncFn(&HydraCache) -> Result<()>,
 ) -> Result<Vec<(String, Vec<u8>)>> {
     let prefix = unique_name();
-    let caches = [with_tier(url, &prefix), with_tier(url, &prefix)];
+    let caches = [(); 2].map(|()| on_redis(for_all_builds(), url, &prefix));
     // The second cache waits until the first one has stored the values.
     for cache in &caches {
         read(cache).await?;

@@ -16,7 +16,7 @@ use serde::{Deserialize, Serialize};
 use crate::samples::{profile, write_records};
 use crate::service::Service;
 use crate::shared_samples::{redis_records, with_tier};
-use crate::unique_name;
+use crate::{for_all_builds, unique_name};
 
 /// The file of the pins, in the folder of a disk tier.
 pub const PINS: &str = "hydracache-disk-1/pins";
@@ -76,6 +76,12 @@ async fn numbers(source: char) -> Vec<u32> {
     vec![source.into(); LARGE]
 }
 
+/// Invalidates a key of the `memory_only` function that the tables are made of.
+pub async fn invalidate_cell(cache: &HydraCache, id: u32) -> Result<()> {
+    runtime(cache)?.sync_scope(|| cell::invalidate(id)).await?;
+    Ok(())
+}
+
 /// The source of the list of numbers.
 pub async fn read_numbers(cache: &HydraCache, source: char) -> Result<char> {
     let numbers = runtime(cache)?.scope(numbers(source)).await;
@@ -109,6 +115,11 @@ pub fn with_disk(folder: &Path) -> HydraCache {
     HydraCache::local().tier(DiskTier::open(folder).max_bytes(1 << 20)).build()
 }
 
+/// The same for writing a sample.
+pub(crate) fn sample_on_disk(folder: &Path) -> HydraCache {
+    for_all_builds().tier(DiskTier::open(folder).max_bytes(1 << 20)).build()
+}
+
 /// Writes the samples into a folder. All values have the source `a`.
 pub async fn write(folder: &Path, redis: &str) -> Result<()> {
     write_records(&folder.join("loaded_values.txt"), loaded_values().await?)?;
@@ -116,6 +127,10 @@ pub async fn write(folder: &Path, redis: &str) -> Result<()> {
     write_records(&folder.join("redis_functions.txt"), rows)?;
     let tables = redis_records(redis, async |cache| read_tables(cache, 'a').await.map(drop)).await?;
     write_records(&folder.join("redis_many_tags.txt"), tables)?;
+    let put = async |cache: &HydraCache| {
+        Ok(runtime(cache)?.sync_scope(|| untagged::put(Untagged::Letter('p'))).await?)
+    };
+    write_records(&folder.join("redis_put.txt"), redis_records(redis, put).await?)?;
     write_records(&folder.join("redis_markers.txt"), markers(redis).await?)?;
     write_checkpoint(folder, redis).await?;
     write_disk(&folder.join("disk_functions")).await?;
@@ -181,7 +196,7 @@ pub async fn follow_and_read(pool: &SqlitePool, cache: &HydraCache, number: u64)
 
 /// The large row is invalidated.
 async fn write_disk(folder: &Path) -> Result<()> {
-    let cache = with_disk(folder);
+    let cache = sample_on_disk(folder);
     read_rows(&cache, 'a').await?;
     cache.invalidate_tag(format!("row:{LARGE}")).await?;
     remove_gitignore(folder)
@@ -189,7 +204,7 @@ async fn write_disk(folder: &Path) -> Result<()> {
 
 /// A value that only its pins keep valid.
 async fn write_pins(folder: &Path) -> Result<()> {
-    let cache = with_disk(folder);
+    let cache = sample_on_disk(folder);
     read_numbers(&cache, 'a').await?;
     for id in 0..200 {
         cache.invalidate_tag(format!("other:{id}")).await?;

@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 use crate::contestants::ours::runtime_with;
 use crate::redis_server::{Connection, TIMEOUT};
 
-#[derive(Clone, Serialize, Deserialize, HydraCacheEntity)]
+#[derive(Debug, Clone, Serialize, Deserialize, HydraCacheEntity)]
 #[hydracache(crate = ::hydracache, entity = "article", collection = "articles")]
 struct Article {
     #[hydracache(id)]

@@ -23,7 +23,7 @@ const QUESTION_BYTES: usize = 16;
 
 const RUNS: &str = "the replica runs";
 
-#[derive(Clone, Copy, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, Serialize, Deserialize)]
 pub(super) enum Question {
     /// Serve the request with this number.
     Request(usize),

@@ -68,6 +68,11 @@ impl Link {
         *self.identity.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
+    /// `false` behind a proxy that knows only commands with keys.
+    pub(crate) fn takes_info(&self) -> bool {
+        self.takes_info
+    }
+
     /// Whether a command has failed because of the connection. Then [`lost`](Self::lost) is notified.
     pub(crate) fn is_broken(&self) -> bool {
         self.is_broken.load(Ordering::Relaxed)

@@ -60,7 +60,7 @@ async fn invalidations_reach_other_processes_and_followers_ignore_their_rows() {
         caches.push(HydraCache::local().invalidation_bus(bus).build());
     }
     for cache in caches.iter().chain([&followed]) {
-        cache.put("user:1", 1, CacheOptions::new().tag("users")).await.unwrap();
+        cache.get_or_insert_with("user:1", CacheOptions::new().tag("users"), || async { 1 }).await.unwrap();
     }
     caches[0].invalidate_tag("users").await.unwrap();
     until("the invalidation arrives", async || !caches[1].contains_key("user:1").await).await;

@@ -116,7 +116,9 @@ impl Asked {
         V: Serialize + Send + Sync + 'static,
     {
         let bytes = if self.is_for_peer {
-            match encoding::encode((value, value), type_name::<V>(), &PostcardCodec, site.version()) {
+            let name = type_name::<V>();
+            let encode = |()| encoding::encode((value, value), name, &PostcardCodec, site.version());
+            match encoding::check_comparable(value, name).and_then(encode) {
                 Ok(bytes) => bytes,
                 Err(error) => {
                     report_problem(site, ProblemKind::NotShared, &error);

@@ -2,6 +2,7 @@
 
 use crate::audit::{replay_after_write, replay_after_write_blocking};
 use crate::base::error::CacheResult;
+use crate::base::secrets::masked;
 use crate::base::sync::Arc;
 use crate::engine::Write;
 use crate::engine::context::frame;
@@ -48,7 +49,7 @@ impl Published {
     fn publication(self) -> WriteReceipt {
         let (local, publication) = self.0.split();
         if let Err(error) = local {
-            tracing::warn!(%error, "an invalidation after a write is not complete");
+            tracing::warn!(error = %masked(&error), "an invalidation after a write is not complete");
         }
         publication
     }

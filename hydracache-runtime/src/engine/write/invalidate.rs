@@ -8,7 +8,7 @@ use std::iter;
 use crate::base::error::Error;
 use crate::base::fault_injection::{PlantedBug, planted};
 use crate::base::sync::Arc;
-use crate::dependency::Written;
+use crate::dependency::{Written, name_prefix};
 use crate::engine::{AtomicInvalidation, Change, Engine, Fact, Initiator, ReadStamp, Scope, Shard};
 use crate::entry::Entry;
 use crate::event::{CacheEventKind, Count, MissReason, Parts, Wakes};
@@ -204,6 +204,10 @@ impl Engine {
     /// found in the store, and a load that returns later is not stored.
     pub(crate) fn invalidate_prefix(&self, prefix: &str, by: Initiator<'_>) -> u64 {
         let prefix = &*stored::of(whole_segments(prefix));
+        // A value from a second tier may know only the digests of these keys, which no prefix matches.
+        if self.digest_tag(prefix.into()).is_some() {
+            self.invalidate_namespace(name_prefix(prefix), by);
+        }
         // The search removes one entry after the other. A load that begins meanwhile must not store what it
         // makes of an entry that is still there.
         let _atomic =

@@ -10,14 +10,14 @@ use super::codec::{CacheCodec, CodecError};
 use super::narrow::{Measured, measure};
 use super::{Read, debug_text, read_with, serializable, shape};
 use crate::base::sync::PlainMutex;
-use crate::base::type_names::{is_only_of_std, path_of};
+use crate::base::type_names::{is_only_of_std, path_of, paths_outside_std};
 use crate::entry::Unfinished;
 use crate::key::definitions::StoredEntity;
 
 static SHARED_ANYWAY: PlainMutex<Vec<&'static str>> = PlainMutex::new(Vec::new());
 
-/// Lets values with a `T` leave their process, although serde skips a field of `T`. Other processes get the
-/// default of that field.
+/// Lets values with a `T` leave their process, although serde skips a field of `T`, or although `T` has
+/// neither `PartialEq` nor `Debug` to check that. Other processes get the default of a skipped field.
 ///
 /// Call it at start-up in each process. `T` is the struct that the warning names, or the whole cached type.
 /// A generic struct needs type arguments here, and is then shared with any arguments. A value that differs by
@@ -90,6 +90,11 @@ fn read_and_measure(
 /// Whether [`share_anyway`] was called for the whole cached type, or for this struct in it.
 fn is_shared_anyway(cached_type: &str, path_of_struct: &str) -> bool {
     SHARED_ANYWAY.lock().iter().any(|allowed| *allowed == cached_type || path_of(allowed) == path_of_struct)
+}
+
+/// A type in `cached_type` that may skip a field, and for which [`share_anyway`] was not called.
+pub(super) fn first_unvouched(cached_type: &str) -> Option<&str> {
+    paths_outside_std(cached_type).find(|path| !is_shared_anyway(cached_type, path))
 }
 
 /// Decodes a value whose writer could not look for skipped fields. Returns an error if it has one.

@@ -12,7 +12,7 @@ use crate::functions::registry::Registry;
 use crate::functions::registry::loader::loaders;
 use crate::functions::runtime::{Runtime, with_function};
 use crate::problem::ProblemKind;
-use crate::sharing::cluster::{PeerFunctions, PeerValue};
+use crate::sharing::cluster::{Audience, PeerFunctions, PeerValue};
 use crate::sharing::session;
 
 /// # Load for other nodes
@@ -39,6 +39,7 @@ impl PeerFunctions for Registry {
     }
 
     async fn call(&self, function: &str, version: u32, arguments: &[u8]) -> CacheResult<PeerValue> {
+        let version = stated_version(function, version);
         let (runtime, loading) = match self.begin_load(function, version, arguments) {
             Ok(begun) => begun,
             Err(error) => {
@@ -50,6 +51,16 @@ impl PeerFunctions for Registry {
         };
         InScope::new(runtime.task_scope().answering_peer(), loading).await
     }
+}
+
+/// The version of the loader that a node of this very build means by `asked`. Any other number is returned as
+/// it is, and so finds only a loader that has this version.
+fn stated_version(function: &str, asked: u32) -> u32 {
+    let is_meant = |site: &&'static CallSite| {
+        Audience::of(site.escaped_namespace(), false).version_for_owner(site.version()) == Some(asked)
+    };
+    let named = loaders().iter().filter(|loader| loader.name() == function);
+    named.map(|loader| loader.function()).find(is_meant).map_or(asked, CallSite::version)
 }
 
 /// Reports that this node cannot deserialize the arguments that another node has sent for a function.

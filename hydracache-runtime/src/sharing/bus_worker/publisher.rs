@@ -12,6 +12,7 @@ use std::time::{Duration, Instant};
 use super::guard::{catch_panics, double, with_engine};
 use super::{FIRST_RETRY_DELAY, SHUTDOWN_TIMEOUT, STALL_TIMEOUT};
 use crate::base::error::Error;
+use crate::base::secrets::masked;
 use crate::base::sync::Arc;
 use crate::base::time::clock::Clock;
 use crate::base::time::sleep::{first_of, sleep, system_sleep};
@@ -60,17 +61,19 @@ impl Publisher {
             let Some(message) = self.queue.head() else { continue };
             let sequence = message.sequence();
             let count = message.invalidation().count();
+            let puts = self.queue.puts_in(&message);
             let published = self.publish(message).await;
             self.queue.end_attempt();
             match published {
                 Ok(()) => {
-                    self.count(Count::BusPublished, count);
+                    self.count(Count::BusPublished, count.saturating_sub(puts));
+                    self.count(Count::PutPublished, puts);
                     self.queue.confirm(sequence);
                     retry_delay = FIRST_RETRY_DELAY;
                 }
                 Err(error) => {
                     self.count(Count::BusPublishFailure, 1);
-                    tracing::debug!(%error, sequence, "an invalidation could not be published and will be retried");
+                    tracing::debug!(error = %masked(&error), sequence, "an invalidation could not be published and will be retried");
                     self.queue.failed(sequence, &error);
                     retry_delay = self.pause_after_failure(retry_delay).await;
                 }
@@ -108,7 +111,7 @@ impl Publisher {
     /// Publishes the number of the last accepted message. After a failure, the next interval tries again.
     async fn publish_position(&self) {
         if let Err(error) = self.publish(self.queue.position()).await {
-            tracing::debug!(%error, "the position could not be published and will be retried");
+            tracing::debug!(error = %masked(&error), "the position could not be published and will be retried");
             // Writes have waited for this call. The attempt stays open, so that its time counts towards their
             // limit.
             if self.queue.has_invalidations() {

@@ -49,7 +49,7 @@ pub trait PeerFunctions: Send + Sync + 'static {
     ///
     /// # Errors
     ///
-    /// [`NoLoader`](crate::ErrorKind::NoLoader) for an unknown name or version,
+    /// [`NoLoader`](crate::ErrorKind::NoLoader) for an unknown name or version, or for another build,
     /// [`Decode`](crate::ErrorKind::Decode) for wrong arguments, and the errors of the function.
     async fn call(&self, function: &str, version: u32, arguments: &[u8]) -> CacheResult<PeerValue>;
 }
@@ -64,7 +64,8 @@ pub struct PeerCall {
     pub key: String,
     /// The name of the function.
     pub function: &'static str,
-    /// The version of the function.
+    /// The version of the function. For a function without one, it stands for the build that asks. Pass it to
+    /// [`PeerFunctions::call`] as it is.
     pub version: u32,
     /// The serialized arguments, without those that are not part of the key.
     pub arguments: Bytes,

@@ -33,6 +33,7 @@ mod peer_fetch;
 mod session;
 mod slow_owners;
 
+pub(crate) use super::identity::Audience;
 pub use candidate::{ClusterCandidate, ClusterGeneration, ClusterRole};
 pub use control_plane::ClusterControlPlane;
 pub use diagnostics::{

@@ -14,6 +14,7 @@ use super::membership::ClusterMembership;
 use super::nodes::ClusterNode;
 use super::slow_owners::SlowOwners;
 use crate::base::error::{CacheResult, Error, ErrorKind};
+use crate::base::secrets::masked;
 use crate::base::sync::{Arc, PlainMutex};
 use crate::base::time::sleep::system_sleep;
 use crate::lease::ClusterLease;
@@ -145,10 +146,10 @@ impl Session {
             };
             let is_first = self.joining.lock().last_error.replace(error.clone()).is_none();
             if error.kind() != ErrorKind::Backend {
-                return tracing::error!(%error, "this node cannot join its cluster");
+                return tracing::error!(error = %masked(&error), "this node cannot join its cluster");
             }
             if is_first {
-                tracing::warn!(%error, "this node has not joined its cluster yet, and keeps trying");
+                tracing::warn!(error = %masked(&error), "this node has not joined its cluster yet, and keeps trying");
             }
             system_sleep(JOIN_AGAIN).await;
         };
@@ -158,7 +159,7 @@ impl Session {
         // one of the two sees the other, and the node leaves.
         let must_leave = self.joining.lock().must_leave;
         if must_leave && let Err(error) = self.leave().await {
-            tracing::warn!(%error, "this node was admitted after `leave_cluster`; call that again");
+            tracing::warn!(error = %masked(&error), "this node was admitted after `leave_cluster`; call that again");
         }
     }
 

@@ -43,8 +43,8 @@ impl SecondTier {
     /// Returns `own` if that change is done. After `None`, the caller changes the markers as usual, which
     /// ends the value.
     async fn expire(&self, key: &str, own: Vec<String>) -> Option<Vec<String>> {
-        for fingerprint in self.types_of(key).await {
-            let name = self.name_of_value(fingerprint, self.codec, key)?;
+        for name in self.types_of(key).await.into_iter().flat_map(|of_type| self.names_of_value(of_type, key))
+        {
             let mut read = self.call(self.config.tier.read(Some(&name), &own[..1])).await.ok()?;
             let Some((stored, left)) = read.value.take() else { continue };
             let Some(Record::Value(Value { history: Some(mut history), mut markers, payload })) =

@@ -12,14 +12,14 @@ use super::SecondTier;
 use crate::base::fault_injection::{PlantedBug, planted};
 use crate::base::time::clock::{Tick, nanos};
 use crate::dependency::Name;
-use crate::engine::{Engine, EntrySpec, Life};
+use crate::engine::{EntrySpec, Life};
 use crate::entry::Entry;
 use crate::entry::encoding::note;
 use crate::key::Definition;
 use crate::key::tag::{MAX_TAGS, Reserved, counted};
 use crate::lease::{CopyUse, Marker, SeenMarkers};
 use crate::sharing::deadline;
-use crate::sharing::tier_storage::{History, Record, TierRead, Token, Value};
+use crate::sharing::tier_storage::{History, TierRead, Token, Value};
 
 /// A valid value.
 #[derive(Debug)]
@@ -127,28 +127,6 @@ impl Outdated {
 }
 
 impl SecondTier {
-    /// Reads the record with this fingerprint, without waiting for a load.
-    pub(super) async fn read_valid(
-        &self,
-        engine: &Engine,
-        fingerprint: u64,
-        reader: Reader<'_>,
-        markers: &[String],
-    ) -> Option<FoundInTier> {
-        let name = self.name_of_value(fingerprint, engine.codec().id(), reader.key)?;
-        let read_at = engine.now();
-        let read = self.read(Some(&name), markers).await.ok()?;
-        let (stored, _) = read.value.as_ref()?;
-        match Record::read(stored) {
-            Some(Record::Value(value)) => self.valid(value, reader, (&read, read_at), markers).await,
-            Some(Record::Claim(_)) => None,
-            None => {
-                self.record_unreadable();
-                None
-            }
-        }
-    }
-
     /// The value that `read` has found, unless it is too old, invalidated, or made by other code.
     pub(super) async fn valid(
         &self,

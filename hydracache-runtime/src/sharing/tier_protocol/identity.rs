@@ -8,10 +8,15 @@
 //! A record of an earlier release has no note, and may lack markers that this release adds by itself, such as
 //! those of entities. It is used as long as the tier knows of no change of them.
 
+use std::collections::BTreeSet;
+use std::iter;
+
 use foldhash::HashSet;
 
 use super::SecondTier;
+use super::builds::OF_PUT;
 use super::found::FoundInTier;
+use super::record_of::Origin;
 use crate::base::error::Error;
 use crate::base::fault_injection::{PlantedBug, planted};
 use crate::dependency::{Kind, Name};
@@ -22,7 +27,7 @@ use crate::entry::value::Format;
 use crate::key::in_all_versions;
 use crate::key::tag::{EntryTags, unreliable};
 use crate::load::value_hook::{EntryOverrides, ValueHook};
-use crate::sharing::identity::Identity;
+use crate::sharing::identity::{Identity, lacks_version};
 use crate::sharing::terms::Terms;
 use crate::sharing::tier_storage::Value;
 
@@ -87,8 +92,11 @@ fn is_unfollowed(tier: &SecondTier, engine: &Engine, found: &FoundInTier) -> boo
 impl SecondTier {
     /// The note for a value in `namespace` whose loader has read `inner`: eight bytes with the label of this
     /// cache (see `siblings.rs`), and then the terms.
-    pub(super) fn note(&self, namespace: &str, inner: &[Name]) -> Vec<u8> {
+    pub(super) fn note(&self, namespace: &str, inner: &[Name], origin: Origin) -> Vec<u8> {
         let mut note = self.role().label.to_le_bytes().to_vec();
+        if origin == Origin::Put && lacks_version(namespace) {
+            note.extend(OF_PUT);
+        }
         Terms::new(self.cache, namespace, inner).write(&mut note);
         note
     }
@@ -116,13 +124,17 @@ impl SecondTier {
         if unreliable::exist() && self.has_unreliable_tag(&found, &tags) {
             return None;
         }
-        let missing = self.missing_markers(&found, &tags);
-        if missing.is_empty() || planted(PlantedBug::NoMarkerCheck) {
+        if planted(PlantedBug::NoMarkerCheck) {
             return Some(found);
         }
-        // Only a record of a release without notes may lack markers.
-        if note::of(&found.payload).is_some() {
+        let mut missing = self.missing_markers(&found, &tags);
+        // Only a record of a release without notes may lack these.
+        if !missing.is_empty() && note::of(&found.payload).is_some() {
             return None;
+        }
+        missing.extend(self.missing_digests(&found));
+        if missing.is_empty() {
+            return Some(found);
         }
         let read = self.create(&missing).await.ok()?;
         for (name, marker) in missing.into_iter().zip(read.markers) {
@@ -135,6 +147,22 @@ impl SecondTier {
         }
         found.copy_use = found.copy_use.and(read.lease.as_ref());
         Some(found)
+    }
+
+    /// The markers that stand for the keys of `memory_only` functions which the record has in plain text, as
+    /// one of 0.1.34 does. A write of this process changes only those.
+    fn missing_digests(&self, found: &FoundInTier) -> BTreeSet<String> {
+        let markers = found.markers.iter().filter_map(|(name, _)| self.names.parts_of(name));
+        let keys = markers.filter(|(kind, _)| *kind == "k").map(|(_, key)| key);
+        let secret_keys = keys.filter_map(|key| self.names.as_secret_key(key));
+        let mut missing: BTreeSet<_> =
+            secret_keys.flat_map(|key| self.names.of_entry(&key, iter::empty())).collect();
+        if !missing.is_empty() {
+            for (present, _) in &found.markers {
+                missing.remove(present);
+            }
+        }
+        missing
     }
 
     /// Whether a write may have missed the value, or one that it was made of.

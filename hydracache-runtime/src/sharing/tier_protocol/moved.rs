@@ -41,9 +41,9 @@ impl SecondTier {
     pub(super) async fn remove_moved(&self, family: u64, key: &str, own: &str) {
         let Some(types) = self.first_types().await else { return };
         let all = types.of_family(family);
-        let names = all.filter_map(|other| self.name_of_value(other, self.codec, key));
-        let others: Vec<_> = names.filter(|name| name != own).take(MOST_PATHS).collect();
-        for name in others {
+        let paths = all.map(|other| self.names_of_value(other, key));
+        let others = paths.filter(|names| names.iter().all(|name| name != own)).take(MOST_PATHS);
+        for name in others.flatten().collect::<Vec<_>>() {
             let Ok(read) = self.call(self.config.tier.read(Some(&name), &[])).await else { return };
             let Some((stored, _)) = read.value else { continue };
             let removed = self.replace(&name, &Token::of(&stored), None).await;

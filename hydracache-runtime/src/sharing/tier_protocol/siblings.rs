@@ -80,8 +80,8 @@ impl SecondTier {
         }
     }
 
-    /// The name of the value of a key. `None` if the value stays in this process.
-    pub(super) fn name_of_value(&self, fingerprint: u64, codec: u8, key: &str) -> Option<String> {
+    /// The name of a value that all builds share. `None` if the value stays in this process.
+    pub(super) fn common_name(&self, fingerprint: u64, codec: u8, key: &str) -> Option<String> {
         if self.stays_here(key) {
             return None;
         }

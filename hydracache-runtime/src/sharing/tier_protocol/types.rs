@@ -1,11 +1,15 @@
 //! The name of a value has its type, so `contains_key` must try each type that the key may have. One record
 //! of the tier lists them, for groups of keys with the same first segment.
 
+use std::time::{Duration, SystemTime};
+
 use foldhash::HashMap;
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
 use super::SecondTier;
+use crate::base::build;
 use crate::base::error::CacheResult;
+use crate::base::platform::wall_clock;
 use crate::base::time::clock::{Tick, nanos};
 use crate::base::type_names::without_modules;
 use crate::dependency::name_prefix;
@@ -40,6 +44,11 @@ impl Group {
         }
     }
 
+    /// The fingerprints that are listed for this group.
+    pub(super) fn types_in(self, types: &Types) -> impl Iterator<Item = u64> {
+        types.of(self.number)
+    }
+
     /// Identifies the types of the function that differ from this one only in their modules, see `moved.rs`.
     ///
     /// A type without a module has no family. Neither has a manual key, because it may have values of two
@@ -60,7 +69,15 @@ impl SecondTier {
     /// The tier is asked about each type only once in half of `max_ttl`.
     pub(super) async fn list_type(&self, group: Group, fingerprint: u64, entry: &Entry) {
         let family = entry.stored.value().and_then(|(_, info)| group.family(info.name()));
-        let listing = (group.number, fingerprint, family);
+        self.keep_listed((group.number, fingerprint, family)).await;
+    }
+
+    /// As [`list_type`](Self::list_type), for a value whose type is known only by its fingerprint.
+    pub(super) async fn list(&self, key: &str, fingerprint: u64) {
+        self.keep_listed((Group::of(key).number, fingerprint, None)).await;
+    }
+
+    async fn keep_listed(&self, listing: Listing) {
         let now = Tick::of(&self.clock);
         {
             let mut listed = self.listed_types.lock();
@@ -96,11 +113,23 @@ impl SecondTier {
             None => false,
         };
         let is_new_in_group = types.add(group, fingerprint);
-        if !is_new_in_group && !is_new_in_family && outlives_values {
+        let is_new_build = self.add_own_build(&mut types);
+        if !is_new_in_group && !is_new_in_family && !is_new_build && outlives_values {
             return Ok(true);
         }
         let replaces = Token::of_present(present.as_ref());
         self.replace(&name, &replaces, Some((types.write(), self.config.marker_ttl()))).await
+    }
+
+    /// Lists this build for as long as it may have values, so that any process can erase them. Returns
+    /// whether that has changed the list.
+    fn add_own_build(&self, types: &mut Types) -> bool {
+        if self.config.keeps_across_builds || self.config.tier.stored_values().is_none() {
+            return false;
+        }
+        let Some(build) = build::id() else { return false };
+        let max_ttl = self.config.max_ttl;
+        types.add_build(build, hour_in(max_ttl + max_ttl / 2), hour_in(Duration::ZERO))
     }
 
     /// The list of types, which is empty if the tier has none. `None` if the tier does not answer.
@@ -111,11 +140,23 @@ impl SecondTier {
 
     /// The fingerprints of the types that a value of the key may have.
     pub(crate) async fn types_of(&self, key: &str) -> Vec<u64> {
-        let mut types = self.read_types().await.unwrap_or_default();
-        // The types that this process has stored count even if the tier has lost the list.
+        let types = self.with_own_types(self.read_types().await.unwrap_or_default());
+        Group::of(key).types_in(&types).collect()
+    }
+
+    /// The types that this process has stored count even if the tier has lost the list.
+    pub(super) fn with_own_types(&self, mut types: Types) -> Types {
         for (group, fingerprint, _) in self.listed_types.lock().keys() {
             types.add(*group, *fingerprint);
         }
-        types.of(Group::of(key).number).collect()
+        self.add_own_build(&mut types);
+        types
     }
+}
+
+/// The hour since 1970 in which `span` from now ends. A wrong clock only keeps a value from being erased
+/// early.
+pub(super) fn hour_in(span: Duration) -> u32 {
+    let now = wall_clock().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
+    u32::try_from((now + span).as_secs() / 3600).unwrap_or(u32::MAX)
 }

@@ -5,25 +5,28 @@
 //!
 //! | name | is |
 //! |---|---|
-//! | `cache:v:<type>:<key>` | a value. The type is a hash of its type, its codec and the version of its function, so that the versions of a rolling deployment do not replace each other's values |
+//! | `cache:v:<type>:<key>` | a value. The type is a hash of its type, its codec and the version of its function, so that the versions of a rolling deployment do not replace each other's values. For a function without a version, it includes the build |
 //! | `cache:p:<name>` | a checkpoint: up to where the outbox of a database has been applied to the tier |
 //! | `cache:c:<name of a value or checkpoint>` | the claim of the process that renews it |
 //! | `cache:c:h:<number>` | the claim that stands for all keys of the bulk loads of one process |
 //! | `cache:k:<key>` | the marker of a key, without the version of its function and its time zones: an invalidation concerns all of them. A key with type arguments has a second one without their modules |
 //! | `cache:n:<segment>` | the marker of all keys that begin with this segment |
 //! | `cache:t:<tag>` | the marker of a tag |
+//! | `cache:t:%key:<digest>` | the marker of a key of a `memory_only` function, see `key/secret.rs` |
+//! | `cache:t:db:%*:%plain:<function>` | the marker of all those keys, for writers where the function is not `memory_only` |
 //! | `cache:k:<function>:%#<number>` | the marker of a key of a `memory_only` function, in a record on the disk |
 //! | `cache:y` | the types of the stored values, for a reader that names no type |
 //! | `cache:a` | the marker of all values |
 //! | `cache:e:<number>` | an epoch, see [`Names::epochs`] |
 
+use std::borrow::Cow;
 use std::collections::HashSet;
 
 use xxhash_rust::xxh3::{xxh3_64, xxh3_128};
 
 use crate::invalidation::CacheInvalidation;
-use crate::key::tag::{Reserved, implied};
-use crate::key::{escape_into, in_all_versions, stored, type_arguments, without_version};
+use crate::key::tag::{Reserved, entities, implied, in_db};
+use crate::key::{escape_into, in_all_versions, secret, stored, type_arguments, version_of, without_version};
 use crate::lease::NearCopies;
 
 /// The number of epochs.
@@ -34,18 +37,58 @@ const EPOCHS: u64 = 16;
 const CONCEALED: &str = ":%#";
 
 /// Creates the names of one cache.
-#[derive(Debug, PartialEq, Eq)]
+#[derive(Debug)]
 pub(crate) struct Names {
     /// The escaped name of the cache and a `:`.
     prefix: String,
+    /// The id of the engine, if the tier gets only digests of its secret keys.
+    digests_of: Option<u64>,
+}
+
+impl PartialEq for Names {
+    fn eq(&self, other: &Self) -> bool {
+        self.prefix == other.prefix
+    }
 }
 
 impl Names {
+    /// The markers of each record begin with this many: those of the cache, its function and its key.
+    pub(crate) const FIRST_MARKERS: usize = 3;
+
     pub(crate) fn new(cache: &str) -> Self {
         let mut prefix = String::new();
         escape_into(cache, |piece| prefix.push_str(piece));
         prefix.push(':');
-        Self { prefix }
+        Self { prefix, digests_of: None }
+    }
+
+    /// Names the secret keys of the engine with this id by their digests.
+    pub(crate) fn with_digests(self, cache: u64) -> Self {
+        Self { digests_of: Some(cache), ..self }
+    }
+
+    fn digest_tag(&self, key: &str) -> Option<String> {
+        secret::tag_of(Some(self.digests_of?), key)
+    }
+
+    fn has_secret(&self, key: &str) -> bool {
+        self.digests_of.is_some() && secret::has_secret(self.digests_of, key)
+    }
+
+    /// See [`secret::with_version`].
+    pub(crate) fn as_secret_key(&self, without_version: &str) -> Option<String> {
+        secret::with_version(self.digests_of?, without_version)
+    }
+
+    /// Whether the tier may get a name with this key.
+    pub(crate) fn may_have_value(&self, key: &str) -> bool {
+        !self.has_secret(key) && secret::split_concealed(key).is_none()
+    }
+
+    /// The marker that tells the secret keys of a function of a write that has named one in plain text.
+    fn plain_keys(&self, key: &str) -> String {
+        let key = without_version(key);
+        self.tag(&[Reserved::PlainKeys.text(), key.split(':').next().unwrap_or_default()].concat())
     }
 
     /// Whether the cache was given no `name`.
@@ -59,6 +102,17 @@ impl Names {
 
     pub(crate) fn value(&self, fingerprint: u64, codec: u8, key: &str) -> String {
         self.name('v', &format!("{fingerprint:016x}{codec:02x}:{key}"))
+    }
+
+    /// How the names of all values begin.
+    pub(crate) fn start_of_values(&self) -> String {
+        self.name('v', "")
+    }
+
+    /// The marker of the function or first segment, for the name of a value.
+    pub(crate) fn namespace_of_value(&self, name: &str) -> Option<String> {
+        let (_, with_type) = self.parts_of(name)?;
+        Some(self.namespace(with_type.split_once(':')?.1))
     }
 
     pub(crate) fn checkpoint(&self, name: &str) -> String {
@@ -92,7 +146,10 @@ impl Names {
 
     /// The marker of a key. All versions of a function share it, so that a write invalidates each of them.
     pub(crate) fn key(&self, key: &str) -> String {
-        self.name('k', &without_version(key))
+        match self.digest_tag(key) {
+            Some(tag) => self.tag(&tag),
+            None => self.name('k', &without_version(key)),
+        }
     }
 
     /// The second marker of a key with type arguments, which leaves out the modules of the types. A program
@@ -110,7 +167,7 @@ impl Names {
     }
 
     /// The marker of all keys that share their first segment with `key`.
-    fn namespace(&self, key: &str) -> String {
+    pub(crate) fn namespace(&self, key: &str) -> String {
         let key = without_version(key);
         self.name('n', key.split(':').next().unwrap_or_default())
     }
@@ -147,17 +204,43 @@ impl Names {
     /// The markers on which an entry depends.
     pub(crate) fn of_entry<'a>(&self, key: &str, tags: impl Iterator<Item = &'a str>) -> Vec<String> {
         let own = [self.all(), self.namespace(key)];
-        own.into_iter().chain(self.of_key(key)).chain(tags.map(|tag| self.tag(tag))).collect()
+        let mut all: Vec<_> = own.into_iter().chain(self.of_key(key)).collect();
+        let has_secret = self.has_secret(key);
+        if has_secret {
+            all.push(self.plain_keys(key));
+        }
+        // The tag of its digest has the same marker as the key.
+        let tags = tags.filter(|tag| !has_secret || !Reserved::Digest.matches(tag));
+        all.extend(tags.map(|tag| self.tag(tag)));
+        all
+    }
+
+    /// The marker by which the write of a key reaches the processes that disagree on whether it is secret.
+    fn for_other_setting(&self, key: &str) -> Option<String> {
+        if !self.may_have_value(key) {
+            // Their records have the key in plain text. Only the attribute rules out such processes.
+            let is_exact = self.digests_of.is_some() && secret::has_exact_digests(key);
+            return if is_exact { None } else { Some(self.namespace(key)) };
+        }
+        // A record of a caller cannot always tell this key of the manual API from one of that function.
+        if let Some(namesake) = self.as_secret_key(key) {
+            return Some(self.key(&namesake));
+        }
+        let may_be_secret_elsewhere =
+            self.digests_of.is_some() && version_of(key).is_some() && key.contains(':');
+        if may_be_secret_elsewhere { Some(self.plain_keys(key)) } else { None }
     }
 
     /// The markers that an invalidation changes, in this order.
     pub(crate) fn of_invalidation(&self, what: &CacheInvalidation) -> Vec<String> {
         match what {
-            CacheInvalidation::Key(key) | CacheInvalidation::Expire(key) => self.of_key(key).collect(),
+            CacheInvalidation::Key(key) | CacheInvalidation::Expire(key) => {
+                self.of_key(key).chain(self.for_other_setting(key)).collect()
+            }
             CacheInvalidation::Tag(tag) => {
                 // The marker of an absence is made of the epochs, so it needs no change of its own.
-                implied::with_forms(tag)
-                    .filter(|form| !Reserved::Absence.matches(form))
+                let forms = implied::with_forms(tag).filter(|form| !Reserved::Absence.matches(form));
+                (any_row_without_type(tag).map(Cow::Owned).into_iter().chain(forms))
                     .flat_map(|form| self.epoch_and_tag(&form))
                     .collect()
             }
@@ -196,7 +279,12 @@ impl Names {
         let Some(name) = marker.strip_prefix(&self.prefix) else { return Vec::new() };
         match name.split_once(':') {
             None if name == "a" => vec![CacheInvalidation::Flush],
-            Some(("t", tag)) => vec![CacheInvalidation::Tag(tag.to_owned())],
+            Some(("t", tag)) => match Reserved::PlainKeys.strip(tag) {
+                Some(function) if secret::is_secret(self.digests_of, function) => {
+                    in_all_versions(function).map(CacheInvalidation::Namespace).collect()
+                }
+                _ => vec![CacheInvalidation::Tag(tag.to_owned())],
+            },
             Some(("k", key)) => in_all_versions(key).map(CacheInvalidation::Key).collect(),
             // As a prefix, because that also invalidates keys of the manual API.
             Some(("n", segment)) => in_all_versions(segment).map(CacheInvalidation::Prefix).collect(),
@@ -247,7 +335,7 @@ impl Names {
     /// The names of the cache that has made this one.
     #[cfg(feature = "disk")]
     pub(crate) fn of_cache_in(name: &str) -> Option<Self> {
-        Some(Self { prefix: name[..=name.find(':')?].to_owned() })
+        Some(Self { prefix: name[..=name.find(':')?].to_owned(), digests_of: None })
     }
 
     /// For the name of a value of any cache: the first segment of its key, as people write it.
@@ -276,6 +364,17 @@ impl Names {
     }
 }
 
+/// The tag of any `user` for a tag such as `user:7`, if this program has no type for that entity. Another
+/// program may have one, and the lists that it has stored hear only of this marker.
+fn any_row_without_type(tag: &str) -> Option<String> {
+    let (name, _) = tag.split_once(':')?;
+    if Reserved::of(tag).is_some() || in_db(tag).is_some() {
+        return None;
+    }
+    let any_row = entities::any_row_of(name);
+    if implied::by(tag).contains(&any_row.as_str()) { None } else { Some(any_row.as_str().to_owned()) }
+}
+
 impl NearCopies {
     /// Whether a marker should be stored without a time to live, if the tier can do that.
     ///
@@ -285,10 +384,13 @@ impl NearCopies {
         Names::is_lasting(marker)
     }
 
-    /// Whether a marker of any cache is that of a tag.
+    /// Whether a marker of any cache is that of a tag. That of a digest stands for a key.
     #[doc(hidden)]
     pub fn is_tag(marker: &str) -> bool {
-        marker.split_once(':').is_some_and(|(_cache, name)| name.starts_with("t:"))
+        marker
+            .split_once(':')
+            .and_then(|(_cache, name)| name.strip_prefix("t:"))
+            .is_some_and(|tag| !Reserved::Digest.matches(tag))
     }
 }
 
@@ -332,6 +434,16 @@ mod tests {
         let names = Names::new("cache");
         let changed = names.of_invalidation(&CacheInvalidation::Tag("users".into()));
         assert_eq!(changed, [names.epochs()[Names::epoch_of("users")].clone(), names.tag("users")]);
+    }
+
+    #[test]
+    fn a_writer_without_the_type_of_a_row_changes_the_marker_of_any_row() {
+        let names = Names::new("cache");
+        for (tag, entity) in [("user:7", "user"), ("shop%3Aorder:7:8", "shop:order")] {
+            let any_row = entities::Entity::new(entity).any_row;
+            let changed = names.of_invalidation(&CacheInvalidation::Tag(tag.into()));
+            assert!(changed.starts_with(&names.epoch_and_tag(any_row.as_str())), "{changed:?}");
+        }
     }
 
     #[test]

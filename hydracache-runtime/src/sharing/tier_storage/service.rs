@@ -11,7 +11,7 @@ use bytes::Bytes;
 use tower_layer::Layer;
 use tower_service::Service;
 
-use super::{DEFAULT_MAX_TTL, NearCopies, Tier, TierRead, TierSize};
+use super::{DEFAULT_MAX_TTL, NearCopies, StoredValues, Tier, TierRead, TierSize};
 use crate::base::error::{CacheResult, Error};
 use crate::base::sync::{Arc, PlainMutex};
 use crate::lease::Marker;
@@ -252,6 +252,14 @@ where
             TierResponse::ChangedFrom(changed) => Ok(changed),
             _ => Err(other_answer("ChangedFrom")),
         }
+    }
+
+    fn hides_keys(&self) -> bool {
+        self.tier.as_ref().is_some_and(|tier| tier.hides_keys())
+    }
+
+    fn stored_values(&self) -> Option<&dyn StoredValues> {
+        self.tier.as_ref()?.stored_values()
     }
 
     fn concealed(&self, name: &str, marker: Marker) -> Option<(String, Marker)> {

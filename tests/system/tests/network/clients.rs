@@ -11,7 +11,10 @@ async fn assert_invalidations_are_final(nodes: &[Node]) {
             // An invalidation that was sent twice can remove it again.
             while node.cache.get::<u8>("order:7").await.unwrap().is_none() {
                 node.until_it_answers().await;
-                node.cache.put("order:7", 1_u8, CacheOptions::new().tag("orders")).await.unwrap();
+                node.cache
+                    .get_or_insert_with("order:7", CacheOptions::new().tag("orders"), || async { 1_u8 })
+                    .await
+                    .unwrap();
             }
         }
         // During an election it may not be confirmed in time.
@@ -59,7 +62,7 @@ async fn a_client_outlives_its_member_and_stops_answering_without_any() {
     assert_invalidations_are_final(&nodes).await;
 
     let [second, client] = nodes;
-    client.cache.put("order:8", 1_u8, CacheOptions::new()).await.unwrap();
+    client.cache.get_or_insert_with("order:8", CacheOptions::new(), || async { 1_u8 }).await.unwrap();
     drop(second);
     client.until("no lease", |status| status.leader.is_none() && !client.cluster.has_lease()).await;
     assert_eq!(client.cache.get::<u8>("order:8").await.unwrap(), None);

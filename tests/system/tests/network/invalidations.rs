@@ -85,7 +85,7 @@ async fn a_node_can_serve_stale_values_while_it_is_alone() {
     for node in [&a, &b, &c] {
         node.until("three voters", |status| status.voters.len() == 3).await;
         node.until_it_answers().await;
-        node.cache.put("key", 1, CacheOptions::new()).await.unwrap();
+        node.cache.get_or_insert_with("key", CacheOptions::new(), || async { 1 }).await.unwrap();
     }
     a.cache.put("key", 1, CacheOptions::new()).await.unwrap();
     // Without `stop`, they keep their votes.

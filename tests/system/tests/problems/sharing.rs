@@ -29,7 +29,7 @@ async fn run(cache: LocalBuilder, calls: impl Future) -> Runtime {
 }
 
 pub(crate) async fn long_list(cured: bool) -> Runtime {
-    #[derive(Clone, Serialize, Deserialize, HydraCacheEntity)]
+    #[derive(Debug, Clone, Serialize, Deserialize, HydraCacheEntity)]
     #[hydracache(entity = "line")]
     struct Line(#[hydracache(id)] u32);
     #[cached]
@@ -77,7 +77,7 @@ pub(crate) async fn slow_value(_cured: bool) -> Runtime {
     runtime
 }
 
-#[derive(Clone, Serialize, Deserialize, HydraCacheEntity)]
+#[derive(Debug, Clone, Serialize, Deserialize, HydraCacheEntity)]
 #[hydracache(entity = "parcel")]
 struct Parcel(#[hydracache(id)] u8);
 
@@ -129,7 +129,7 @@ pub(crate) async fn error_during_writes(cured: bool) -> Runtime {
 }
 
 pub(crate) async fn absence(cured: bool) -> Runtime {
-    #[derive(Clone, Serialize, Deserialize, HydraCacheEntity)]
+    #[derive(Debug, Clone, Serialize, Deserialize, HydraCacheEntity)]
     #[hydracache(entity = "guest", collection = "guests")]
     struct Guest(#[hydracache(id)] u8);
     #[cached]
@@ -186,7 +186,7 @@ pub(crate) async fn namesakes(cured: bool) -> Runtime {
 pub(crate) async fn changed_type(cured: bool) -> Runtime {
     static RELEASE: AtomicU8 = AtomicU8::new(1);
     /// Each release reads only its own values.
-    #[derive(Clone, Serialize, Deserialize)]
+    #[derive(Debug, Clone, Serialize, Deserialize)]
     #[serde(try_from = "u8")]
     struct Answer(u8);
     impl TryFrom<u8> for Answer {

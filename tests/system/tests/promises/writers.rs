@@ -174,6 +174,7 @@ writers! {
     &[Function] => book::expire(1).await.unwrap();
     &[Function] => book::clear().await.unwrap();
     &[Function] => book::put(1, 2).await.unwrap();
+    &[Function] => book::fill(1, 2).await.unwrap();
     &[Function] => book::refresh(1).await;
 
     &[Manual] => cache().remove("shelf:1").await.unwrap();
@@ -230,8 +231,8 @@ fn check(writer: &Writer, process: Process, place: Place) {
     expect(&nodes.far, 1);
     TOKIO.block_on(nodes.near.scope((writer.write)()));
     nodes.deliver();
-    // A `put` does not say that the source has changed, so only a tier hears of it.
-    if writer.name.contains("put(") && matches!(place, Place::Bus | Place::Owner) {
+    // A `fill` does not say that the source has changed, so only a tier hears of it.
+    if writer.name.contains("fill(") && matches!(place, Place::Bus | Place::Owner) {
         expect(&nodes.far, 1);
     } else {
         expect(&nodes.far, 2);

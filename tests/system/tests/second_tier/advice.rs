@@ -9,7 +9,7 @@ use crate::support::{Shared, on, on_both};
 
 /// What the page of a new process says after this call.
 async fn advice<T>(shared: &Shared, call: impl Future<Output = T>) -> Cures {
-    let process = shared.process();
+    let process = shared.keeping_process();
     on(&process, call).await;
     cures(&process).await
 }
@@ -33,7 +33,7 @@ fn with_another_version(source: u64) -> u64 {
 fn two_bodies_that_replace_each_others_values_are_cured() {
     on_both(async |shared| {
         let around_a_run_of_release_1 = async |call: fn(u64) -> u64| {
-            shared.run(async { call(10) }).await;
+            on(&shared.keeping_process(), async { call(10) }).await;
             run(&shared, 1, 20);
             advice(&shared, async { call(30) }).await
         };
@@ -49,7 +49,7 @@ fn two_bodies_that_replace_each_others_values_are_cured() {
 }
 
 /// It is unsigned in release 1.
-#[derive(Clone, Serialize, Deserialize)]
+#[derive(Debug, Clone, Serialize, Deserialize)]
 struct Answer(i64);
 
 #[cached(name = "moved", skip(source))]

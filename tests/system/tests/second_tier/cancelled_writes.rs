@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::support::{load, on, on_both, until};
 
-#[derive(Clone, Serialize, Deserialize, HydraCacheEntity)]
+#[derive(Debug, Clone, Serialize, Deserialize, HydraCacheEntity)]
 #[hydracache(entity = "lamp", collection = "lamps")]
 struct Lamp {
     #[hydracache(id)]
@@ -14,7 +14,7 @@ struct Lamp {
     version: u64,
 }
 
-#[derive(Clone, Serialize, Deserialize, HydraCacheEntity)]
+#[derive(Debug, Clone, Serialize, Deserialize, HydraCacheEntity)]
 #[hydracache(entity = "room")]
 struct Room {
     #[hydracache(id)]

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::support::{load, on, on_both};
 
-#[derive(Clone, Serialize, Deserialize, HydraCacheEntity)]
+#[derive(Debug, Clone, Serialize, Deserialize, HydraCacheEntity)]
 #[hydracache(entity = "member", collection = "members", tags = ["club:{club}"])]
 struct Member {
     #[hydracache(id)]
@@ -37,5 +37,33 @@ fn a_long_list_is_shared_until_one_of_its_rows_is_written() {
                 );
             }
         }
+    });
+}
+
+#[derive(Debug, Clone, serde::Serialize, serde::Deserialize, HydraCacheEntity)]
+#[hydracache(entity = "clerk", collection = "clerks")]
+struct Clerk(#[hydracache(id)] u64);
+
+#[cached]
+async fn clerks() -> Vec<Clerk> {
+    (0..load().unwrap()).map(Clerk).collect()
+}
+
+#[cached(tags = ["clerk:*"])]
+async fn headcount() -> u64 {
+    load().unwrap()
+}
+
+#[test]
+fn a_worker_without_the_type_of_a_row_invalidates_its_lists() {
+    on_both(async |shared| {
+        let counts = async || [clerks().await.len() as u64, headcount().await];
+        let service = shared.process();
+        assert_eq!(crate::support::on(&service, counts()).await, [1, 1]);
+        shared.set(2);
+        assert_eq!(shared.run(counts()).await, [1, 1]);
+        crate::releases::run_as(&shared, 1, 1, Some("hire"), true);
+        service.catch_up().await.unwrap();
+        assert_eq!([crate::support::on(&service, counts()).await, shared.run(counts()).await], [[2, 2]; 2]);
     });
 }

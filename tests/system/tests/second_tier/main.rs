@@ -5,9 +5,11 @@
 
 mod advice;
 mod ages;
+mod builds;
 mod cancelled_writes;
 mod dependencies;
 mod entities;
+mod erasure;
 mod late_waiters;
 mod named_caches;
 mod outages;
@@ -15,6 +17,7 @@ mod owners;
 mod reads;
 mod refreshes;
 mod releases;
+mod secrets;
 mod settings;
 mod support;
 mod writes;

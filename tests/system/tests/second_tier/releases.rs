@@ -30,9 +30,21 @@ pub(crate) fn run(shared: &Shared, release: u8, source: u64) -> String {
 }
 
 fn run_with(shared: &Shared, release: u8, source: u64, tasks: Option<&str>) -> String {
+    run_as(shared, release, source, tasks, false)
+}
+
+/// Unless it `has_defaults`, the program keeps its values across builds.
+pub(crate) fn run_as(
+    shared: &Shared,
+    release: u8,
+    source: u64,
+    tasks: Option<&str>,
+    has_defaults: bool,
+) -> String {
     let program = if release == 1 { env!("CARGO_BIN_EXE_shop-1") } else { env!("CARGO_BIN_EXE_shop-2") };
     let output = test_tools::child::command(program)
         .envs(tasks.map(|tasks| ("SHOP_TASKS", tasks)))
+        .envs(has_defaults.then_some(("SHOP_DEFAULTS", "1")))
         .args(&shared.place)
         .arg(source.to_string())
         .output()

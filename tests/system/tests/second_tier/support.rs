@@ -11,6 +11,7 @@ use hydracache::testing::ManualClock;
 use hydracache::tier::{Marker, NearCopies, Tier, TierRead};
 use hydracache::{CacheResult, DiskTier, HydraCache, LocalBuilder, Runtime, RuntimeBuilder};
 use hydracache_cluster::RedisTier;
+use redis::Commands as _;
 use tempfile::TempDir;
 pub(crate) use test_tools::wait::eventually as until;
 
@@ -48,7 +49,7 @@ pub(crate) struct Control {
 }
 
 /// A prefix that no other test has.
-fn unique_prefix() -> String {
+pub(crate) fn unique_prefix() -> String {
     format!("test{:x}", u128::from_le_bytes(*Marker::random().as_bytes()))
 }
 
@@ -67,6 +68,18 @@ pub(crate) fn on_both(test: impl AsyncFn(Shared)) {
     }
 }
 
+/// The names and the values that a tier with this prefix has in Redis, as text.
+pub(crate) fn in_redis(url: &str, prefix: &str) -> Vec<(String, String)> {
+    let mut server = redis::Client::open(url).unwrap().get_connection().unwrap();
+    let names: Vec<String> = server.keys("{test*").unwrap();
+    let own = names.into_iter().filter(|name| name.starts_with(&format!("{{{prefix}}}:")));
+    own.map(|name| {
+        let value: Option<Vec<u8>> = server.get(&name).unwrap();
+        (name, String::from_utf8_lossy(&value.unwrap_or_default()).into_owned())
+    })
+    .collect()
+}
+
 impl Shared {
     pub(crate) fn is_disk(&self) -> bool {
         self.place.len() == 1
@@ -75,6 +88,11 @@ impl Shared {
     /// A process with nothing in its memory.
     pub(crate) fn process(&self) -> Runtime {
         self.process_with(HydraCache::local().clock(self.clock.clone()))
+    }
+
+    /// A process that shares its values with the programs in `shop/`.
+    pub(crate) fn keeping_process(&self) -> Runtime {
+        self.process_with(HydraCache::local().clock(self.clock.clone()).keep_across_builds(true))
     }
 
     pub(crate) fn process_with(&self, settings: LocalBuilder) -> Runtime {
@@ -171,6 +189,10 @@ impl Tier for Controlled {
         ttl: Duration,
     ) -> CacheResult<Option<Marker>> {
         self.0.change_from(marker, expected, ttl).await
+    }
+
+    fn hides_keys(&self) -> bool {
+        self.0.hides_keys()
     }
 
     fn concealed(&self, name: &str, marker: Marker) -> Option<(String, Marker)> {

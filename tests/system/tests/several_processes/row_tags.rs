@@ -13,7 +13,7 @@ use test_tools::wait::until;
 
 const HUNG: Duration = Duration::from_mins(1);
 
-#[derive(Clone, Serialize, Deserialize)]
+#[derive(Debug, Clone, Serialize, Deserialize)]
 struct Article {
     id: u64,
     version: u64,
@@ -128,7 +128,7 @@ async fn a_none_is_shared_with_the_tags_from_its_arguments() {
 }
 
 /// The id fits into the padding, and there is no `PartialEq`. So the cache cannot notice that serde loses it.
-#[derive(Clone, Serialize, Deserialize)]
+#[derive(Debug, Clone, Serialize, Deserialize)]
 struct Teaser {
     #[serde(skip)]
     id: u8,

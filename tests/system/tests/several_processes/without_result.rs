@@ -9,7 +9,7 @@ use test_tools::servers::redis;
 
 const HUNG: Duration = Duration::from_mins(1);
 
-#[derive(Clone, serde::Serialize, serde::Deserialize, HydraCacheEntity)]
+#[derive(Debug, Clone, serde::Serialize, serde::Deserialize, HydraCacheEntity)]
 #[hydracache(entity = "ferry", collection = "ferries")]
 struct Ferry {
     #[hydracache(id)]

@@ -12,8 +12,8 @@ use hydracache_cluster::RedisTier;
 use hydracache_compatibility::samples::{profile, read_records};
 use hydracache_compatibility::shared_samples::{toggle_server_id, with_tier};
 use hydracache_compatibility::tier_samples::{
-    PINS, Untagged, follow_and_read, markers, open_outbox, read_numbers, read_rows, read_tables, runtime,
-    with_disk,
+    PINS, Untagged, follow_and_read, invalidate_cell, markers, open_outbox, read_numbers, read_rows,
+    read_tables, runtime, with_disk,
 };
 use hydracache_compatibility::unique_name;
 use redis::Commands as _;
@@ -72,6 +72,31 @@ async fn redis_records_with_many_tags() {
         assert_eq!(read_tables(&process(), 'b').await.unwrap(), "aa");
         process().invalidate_tag("b:500").await.unwrap();
         assert_eq!(read_tables(&process(), 'b').await.unwrap(), "bb");
+    }
+}
+
+/// Up to 0.1.34, these records have the keys of a `memory_only` function in plain text, and then their digests.
+#[tokio::test]
+async fn a_secret_key_invalidates_the_records_that_were_made_of_it() {
+    for sample in samples("redis_many_tags.txt") {
+        for is_read_first in [false, true] {
+            let process = restore(&sample);
+            let reader = process();
+            if is_read_first {
+                assert_eq!(read_tables(&reader, 'b').await.unwrap(), "aa");
+            }
+            invalidate_cell(&process(), 7).await.unwrap();
+            reader.catch_up().await.unwrap();
+            assert_eq!(read_tables(&reader, 'b').await.unwrap(), "bb");
+        }
+    }
+}
+
+#[tokio::test]
+async fn the_redis_record_of_a_put() {
+    for sample in samples("redis_put.txt") {
+        let process = restore(&sample);
+        assert_eq!(read_rows(&process(), 'b').await.unwrap(), "bbbp");
     }
 }
 

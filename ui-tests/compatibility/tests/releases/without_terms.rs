@@ -8,7 +8,7 @@ use hydracache::prelude::*;
 use hydracache::settings::HydraCacheConfig;
 use hydracache_compatibility::tier_samples::with_disk;
 
-#[derive(Clone, serde::Serialize, serde::Deserialize, HydraCacheEntity)]
+#[derive(Debug, Clone, serde::Serialize, serde::Deserialize, HydraCacheEntity)]
 #[hydracache(entity = "guest")]
 struct Guest(#[hydracache(id)] u8, char);
 

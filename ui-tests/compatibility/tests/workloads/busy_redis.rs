@@ -10,7 +10,7 @@ use crate::replicas::Replicas;
 const REPLICAS: usize = 8;
 const PLAYLISTS: u64 = 5;
 
-#[derive(Clone, Serialize, Deserialize, HydraCacheEntity)]
+#[derive(Debug, Clone, Serialize, Deserialize, HydraCacheEntity)]
 #[hydracache(entity = "track", collection = "tracks")]
 struct Track {
     #[hydracache(id)]
@@ -18,7 +18,7 @@ struct Track {
     revision: u64,
 }
 
-#[derive(Clone, Serialize, Deserialize, HydraCacheEntity)]
+#[derive(Debug, Clone, Serialize, Deserialize, HydraCacheEntity)]
 #[hydracache(entity = "playlist")]
 struct Playlist {
     #[hydracache(id)]

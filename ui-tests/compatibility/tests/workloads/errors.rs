@@ -9,7 +9,7 @@ use crate::replicas::{Place, Replicas};
 
 const CODES: [&str; 4] = ["spring", "summer", "autumn", "winter"];
 
-#[derive(Clone, Serialize, Deserialize, HydraCacheEntity)]
+#[derive(Debug, Clone, Serialize, Deserialize, HydraCacheEntity)]
 #[hydracache(entity = "coupon", collection = "coupons")]
 struct Coupon(#[hydracache(id)] u64);
 

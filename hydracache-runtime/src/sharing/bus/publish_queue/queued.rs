@@ -26,6 +26,8 @@ pub(super) struct Queued {
     texts: usize,
     /// The bus has seen the message, so its number must keep its meaning.
     pub(super) is_sent: bool,
+    /// How many of its invalidations are those of a `put` and go without their mark.
+    pub(super) unmarked_puts: u64,
     /// Each with the start of its wait, the oldest first.
     pub(super) resolvers: SmallVec<[(Instant, Resolver); 1]>,
 }
@@ -36,6 +38,7 @@ impl Queued {
             texts: encoded_len(message.invalidation()),
             message,
             is_sent: false,
+            unmarked_puts: 0,
             resolvers: SmallVec::new(),
         }
     }

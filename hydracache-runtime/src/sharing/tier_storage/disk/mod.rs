@@ -268,6 +268,10 @@ impl Tier for DiskTier {
         folder.problems.reported(folder.change_from(marker, expected).await)
     }
 
+    fn hides_keys(&self) -> bool {
+        true
+    }
+
     fn concealed(&self, name: &str, marker: Marker) -> Option<(String, Marker)> {
         markers::concealed(name, marker)
     }

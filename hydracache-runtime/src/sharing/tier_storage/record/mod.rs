@@ -115,6 +115,19 @@ impl Record {
         matches!(beginning, [CLAIM | CLAIM_WITH_HEARTBEAT, ..])
     }
 
+    /// The first markers of a value, as far as its `beginning` has them. Any other record has none.
+    pub(crate) fn first_markers(beginning: &Bytes) -> impl Iterator<Item = (String, Marker)> + use<> {
+        let mut rest = beginning.slice(TOKEN.min(beginning.len())..);
+        let count = match beginning.first().copied() {
+            Some(ENTRY | ENTRY_COMPRESSED) => History::take(&mut rest).and_then(|_| take_number(&mut rest)),
+            Some(VALUE_1 | VALUE_2 | VALUE_3 | COMPRESSED_1 | COMPRESSED_2 | COMPRESSED_3) => {
+                take_number(&mut rest)
+            }
+            _ => None,
+        };
+        (0..count.unwrap_or(0)).map_while(move |_| take_marker(&mut rest))
+    }
+
     /// Reads a record. `None` if the bytes are damaged, or in a format that this release does not know.
     pub(crate) fn read(stored: &Bytes) -> Option<Self> {
         let letter = *stored.first()?;
@@ -261,12 +274,17 @@ impl Claim {
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(crate) struct Types {
     by_group: Vec<(u8, u64)>,
+    /// Also has the builds, each with [`Types::BUILD`] and its last hour in place of a family. So 0.1.34
+    /// keeps them when it rewrites the record.
     by_family: Vec<(u64, u64)>,
 }
 
 impl Types {
     const LETTER: u8 = b'L';
     const MOST: usize = 2_048;
+    const BUILD: u64 = 0x4255_494C << 32;
+    /// Each build costs the erasure of a key one more command.
+    const MOST_BUILDS: usize = 16;
 
     /// Empty if the bytes are no such record.
     pub(crate) fn read(stored: &Bytes) -> Self {
@@ -289,6 +307,31 @@ impl Types {
     /// Records a type in a family. Returns whether it was missing there.
     pub(crate) fn add_to_family(&mut self, family: u64, fingerprint: u64) -> bool {
         Self::add_to(&mut self.by_family, (family, fingerprint))
+    }
+
+    /// Records that a build may have values until the hour `last`, and forgets those that have none `now`.
+    /// Returns whether it was not listed for that long.
+    pub(crate) fn add_build(&mut self, build: u64, last: u32, now: u32) -> bool {
+        if self.builds(last).any(|known| known == build) {
+            return false;
+        }
+        self.by_family.retain(|&(family, known)| {
+            Self::last_hour(family).is_none_or(|last| last >= now && known != build)
+        });
+        Self::add_to(&mut self.by_family, (Self::BUILD | u64::from(last), build))
+    }
+
+    /// The newest builds that may have values in this hour.
+    pub(crate) fn builds(&self, hour: u32) -> impl Iterator<Item = u64> {
+        let all = self.by_family.iter().rev();
+        let running =
+            all.filter(move |(family, _)| Self::last_hour(*family).is_some_and(|last| last >= hour));
+        running.map(|(_, build)| *build).take(Self::MOST_BUILDS)
+    }
+
+    /// `None` for the number of a real family.
+    fn last_hour(family: u64) -> Option<u32> {
+        u32::try_from(family ^ Self::BUILD).ok()
     }
 
     /// Appends what is missing, and returns whether it was. A list that is too long loses its oldest items.

@@ -6,11 +6,11 @@ use serde::{Deserialize, Serialize};
 pub(crate) use self::models::Answer;
 
 mod models {
-    #[derive(Clone, serde::Serialize, serde::Deserialize)]
+    #[derive(Debug, Clone, serde::Serialize, serde::Deserialize)]
     pub(crate) struct Answer(pub(crate) u64);
 }
 
-#[derive(Clone, Serialize, Deserialize, HydraCacheEntity)]
+#[derive(Debug, Clone, Serialize, Deserialize, HydraCacheEntity)]
 #[hydracache(entity = "member")]
 pub(crate) struct Member {
     #[hydracache(id)]
@@ -18,7 +18,7 @@ pub(crate) struct Member {
     pub(crate) source: u64,
 }
 
-#[derive(Clone, Serialize, Deserialize, HydraCacheEntity)]
+#[derive(Debug, Clone, Serialize, Deserialize, HydraCacheEntity)]
 #[hydracache(entity = "team")]
 pub(crate) struct Team(#[hydracache(id)] u8);
 

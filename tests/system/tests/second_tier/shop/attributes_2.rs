@@ -6,11 +6,11 @@ use serde::{Deserialize, Serialize};
 pub(crate) use self::domain::Answer;
 
 mod domain {
-    #[derive(Clone, serde::Serialize, serde::Deserialize)]
+    #[derive(Debug, Clone, serde::Serialize, serde::Deserialize)]
     pub(crate) struct Answer(pub(crate) u64);
 }
 
-#[derive(Clone, Serialize, Deserialize, HydraCacheEntity)]
+#[derive(Debug, Clone, Serialize, Deserialize, HydraCacheEntity)]
 #[hydracache(entity = "member", tags = ["club:{source}"])]
 pub(crate) struct Member {
     #[hydracache(id)]
@@ -18,7 +18,7 @@ pub(crate) struct Member {
     pub(crate) source: u64,
 }
 
-#[derive(Clone, Serialize, Deserialize, HydraCacheEntity)]
+#[derive(Debug, Clone, Serialize, Deserialize, HydraCacheEntity)]
 #[hydracache(entity = "team", collection = "teams")]
 pub(crate) struct Team(#[hydracache(id)] u8);
 

@@ -33,7 +33,7 @@ async fn save(id: u64) -> Result<(), hydracache::writes::NotConfirmed> {
 pub(crate) async fn serve(name: &str, log: &str, seed: &str) {
     let node = HydraCluster::builder("shop").node_id(name).listen("127.0.0.1:0").log_file(log);
     let cluster = node.seeds(seed.split_terminator(',')).start().await.expect("the node starts");
-    let cache = cluster.member_cache().start().await.expect("the node joins");
+    let cache = cluster.member_cache().local(crate::run::cache()).start().await.expect("the node joins");
     Runtime::builder().cache(cache).install().expect("the settings are valid");
     println!("{}", cluster.address());
     let is_settled = || {

@@ -8,6 +8,8 @@ mod tasks;
 
 use hydracache::cached;
 
+const PERCENT: u64 = 1;
+
 #[cached(name = "rate", skip(source), version = 1)]
 fn rate(source: u64) -> u64 {
     source
@@ -44,7 +46,7 @@ async fn tax(id: u64) -> u64 {
     1
 }
 
-#[derive(Clone, serde::Serialize, serde::Deserialize)]
+#[derive(Debug, Clone, serde::Serialize, serde::Deserialize)]
 struct Stock(u64);
 
 fn main() {

@@ -8,6 +8,8 @@ mod tasks;
 
 use hydracache::cached;
 
+const PERCENT: u64 = 2;
+
 #[cached(name = "rate", skip(source), version = 2)]
 fn rate(source: u64) -> u64 {
     source

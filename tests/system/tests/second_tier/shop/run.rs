@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use hydracache::{DiskTier, HydraCache, Runtime, cached};
+use hydracache::{DiskTier, HydraCache, LocalBuilder, Runtime, cached, invalidates};
 use hydracache_cluster::RedisTier;
 
-use crate::{Stock, changed, formatted, lowered, rate, stated};
+use crate::{PERCENT, Stock, changed, formatted, lowered, rate, stated};
 
 #[cached(name = "invoice", skip(source), version = 1)]
 fn invoice(depth: u8, by_body: bool, source: u64) -> u64 {
@@ -32,6 +32,26 @@ fn offer(source: u64) -> u64 {
     stock(1, source).0
 }
 
+/// Both releases have this body, but another constant.
+#[cached(name = "with_tax", skip(source))]
+fn with_tax(source: u64) -> u64 {
+    source + PERCENT
+}
+
+#[cached(name = "receipt", skip(source), version = 1)]
+fn receipt(source: u64) -> u64 {
+    with_tax(source)
+}
+
+/// Neither release has a type for this entity.
+#[invalidates(tags = ["clerk:{id}"])]
+fn hire(id: u64) {}
+
+/// Most tests are about what a release may take from another one.
+pub(crate) fn cache() -> LocalBuilder {
+    HydraCache::local().keep_across_builds(std::env::var_os("SHOP_DEFAULTS").is_none())
+}
+
 pub(crate) fn run() {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
     if let [command, name, log, seed] = &arguments[..]
@@ -39,16 +59,22 @@ pub(crate) fn run() {
     {
         return crate::node::serve(name, log, seed);
     }
-    let cache = HydraCache::local().tier_timeout(Duration::from_mins(1));
+    let cache = cache().tier_timeout(Duration::from_mins(1));
     let cache = match &arguments[..] {
         [folder, _] => cache.tier(DiskTier::open(folder)),
         [url, prefix, _] => cache.tier(RedisTier::connect(url.as_str()).prefix(prefix)),
         _ => panic!("name a folder, or a URL and a prefix; and then a number"),
     };
-    Runtime::builder().cache(cache).install().expect("the settings are valid");
+    Runtime::builder().expect_tag("clerk:{id}").cache(cache).install().expect("the settings are valid");
     let source = arguments[arguments.len() - 1].parse().expect("it is a number");
     match std::env::var("SHOP_TASKS").as_deref() {
         Ok("read") => return print!("{}", offer(source)),
+        Ok("with_tax") => return print!("{}", with_tax(source)),
+        Ok("find_with_tax") => return print!("{}", with_tax::find().unwrap_or(0)),
+        Ok("put_with_tax") => return with_tax::put(source).fire(),
+        Ok("invalidate_with_tax") => return with_tax::invalidate().fire(),
+        Ok("hire") => return hire(source),
+        Ok("receipt") => return print!("{}", receipt(source)),
         Ok("write") => return stock::invalidate(1).fire(),
         Ok(tasks) => return crate::tasks::run(tasks, source),
         Err(_) => {}

@@ -1,6 +1,14 @@
-//! Masks the passwords and query values of URLs. Errors often quote a URL, and reports need no login.
+//! Masks the passwords and query values of URLs. Errors often quote a URL, reports need no login, and logs
+//! are kept.
+
+use std::fmt::Display;
 
 const MASK: &str = "***";
+
+/// An error, as the log may show it.
+pub(crate) fn masked(error: &dyn Display) -> String {
+    without_secrets(&error.to_string())
+}
 
 /// The text of an error, as reports may show it.
 pub(crate) fn without_secrets(text: &str) -> String {
