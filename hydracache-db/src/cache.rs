@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use hydracache_runtime::db_support::{
     KeyBuf, add_namespace, collection_of_any_row, count_as, functions_with_tags, in_any_namespace,
-    invalidate_exactly, is_key_of_function, publish_too,
+    invalidate_exactly, is_key_of_function, publish_too, state_of,
 };
 use hydracache_runtime::{
     CacheEntity, CacheInvalidation, CacheKeyBuilder, CacheResult, CacheValue, CommitList, HydraCache,
@@ -15,6 +15,7 @@ use hydracache_runtime::{
 
 use crate::boxed::BoxFuture;
 use crate::entity_tags::{Written, lists_of_row};
+use crate::first_origins::FirstOrigins;
 use crate::notifier::Notifier;
 
 /// A namespace of a [`HydraCache`] for the query results of one database or repository.
@@ -49,6 +50,10 @@ struct Namespace {
     publish: Option<Publish>,
     /// The default of its queries.
     lag: Option<Duration>,
+    /// All its databases have the same data.
+    has_replicas: bool,
+    /// Of the whole cache, because other handles may have the same namespace.
+    first_origins: Arc<FirstOrigins>,
 }
 
 /// Writes invalidations to the outbox.
@@ -75,6 +80,8 @@ impl DbCache {
             notifier: None,
             publish: None,
             lag: None,
+            has_replicas: false,
+            first_origins: state_of(&cache, || FirstOrigins::new(&cache)),
         }))
     }
 
@@ -106,6 +113,25 @@ impl DbCache {
         self.with_replicas()
     }
 
+    /// Lets the reads of this handle share their entries, whatever their server and role are. That is for a
+    /// primary and its replicas.
+    ///
+    /// Without it, each database and role of sqlx or SeaORM has its own entries.
+    #[must_use = "only the returned handle shares its entries"]
+    pub fn with_replicas(mut self) -> Self {
+        Arc::make_mut(&mut self.0).has_replicas = true;
+        self
+    }
+
+    pub(crate) fn has_replicas(&self) -> bool {
+        self.0.has_replicas
+    }
+
+    #[inline]
+    pub(crate) fn first_origins(&self) -> &FirstOrigins {
+        &self.0.first_origins
+    }
+
     pub(crate) fn lag(&self) -> Option<Duration> {
         self.0.lag
     }
@@ -120,7 +146,10 @@ impl DbCache {
         self.0.view.cache()
     }
 
-    /// Removes the result with this key. Returns `true` if a read would have found it.
+    /// Removes the results with this key, of all statements and databases.
+    ///
+    /// Returns `true` if a read would have found one in memory. Only the first statement and database count
+    /// for that, and with a second tier only a closure.
     #[track_caller]
     pub fn invalidate_key(&self, key: impl AsRef<str>) -> WriteReceipt<bool> {
         let key = key.as_ref();

@@ -157,6 +157,7 @@ mod error;
     allow(dead_code, unreachable_pub, reason = "the switches exist only with the feature")
 )]
 mod fault_injection;
+mod first_origins;
 mod notifier;
 pub mod outbox;
 #[cfg(any(feature = "sqlx", feature = "sea-orm"))]

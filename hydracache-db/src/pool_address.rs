@@ -1,4 +1,8 @@
-//! The address of the database behind a pool of sqlx.
+//! The database and the role behind a pool of sqlx.
+
+use std::any::Any;
+use std::cell::RefCell;
+use std::sync::{Arc, Weak};
 
 #[cfg(not(feature = "sqlx"))]
 use ::sea_orm::sqlx;
@@ -7,38 +11,57 @@ use ::sqlx;
 #[cfg(any(feature = "sqlx-sqlite", feature = "sea-orm-sqlite"))]
 use sqlx::sqlite::SqliteConnectOptions;
 use sqlx::{ConnectOptions, Database, Pool};
+use xxhash_rust::xxh3::xxh3_64;
 
-/// The address of the database behind a pool, with its `search_path`, and without the user and other
-/// settings. `None` if sqlx does not show it.
-pub(crate) fn address_of<DB: Database>(pool: &Pool<DB>) -> Option<String> {
+/// The options of a pool, and their hash.
+struct Hashed {
+    /// It keeps their address from being reused.
+    options: Weak<dyn Any>,
+    hash: Option<u64>,
+}
+
+thread_local! {
+    /// The last pool. Each hit asks, and writing the address would allocate.
+    static LAST: RefCell<Option<Hashed>> = const { RefCell::new(None) };
+}
+
+/// A hash of the database and the role behind a pool. `None` if sqlx does not show them.
+pub(crate) fn database_of<DB: Database>(pool: &Pool<DB>) -> Option<u64> {
     let options = pool.connect_options();
+    LAST.with_borrow_mut(|last| match last {
+        Some(known) if std::ptr::addr_eq(known.options.as_ptr(), Arc::as_ptr(&options)) => known.hash,
+        _ => {
+            let hash = address_of::<DB>(&*options).map(|address| xxh3_64(address.as_bytes()));
+            *last = Some(Hashed { options: Arc::downgrade(&options) as Weak<dyn Any>, hash });
+            hash
+        }
+    })
+}
+
+/// The address with the user, and without the password.
+fn address_of<DB: Database>(options: &impl ConnectOptions) -> Option<String> {
     #[cfg(any(feature = "sqlx-sqlite", feature = "sea-orm-sqlite"))]
-    if let Some(sqlite) = (&*options as &dyn std::any::Any).downcast_ref::<SqliteConnectOptions>() {
+    if let Some(sqlite) = (options as &dyn Any).downcast_ref::<SqliteConnectOptions>() {
         return Some(format!("sqlite:{}", sqlite.get_filename().display()));
     }
     #[cfg(any(feature = "sqlx-postgres", feature = "sea-orm-postgres"))]
-    if let Some(postgres) =
-        (&*options as &dyn std::any::Any).downcast_ref::<sqlx::postgres::PgConnectOptions>()
-    {
+    if let Some(postgres) = (options as &dyn Any).downcast_ref::<sqlx::postgres::PgConnectOptions>() {
         let host =
             postgres.get_socket().map_or(postgres.get_host().into(), |folder| folder.to_string_lossy());
-        let address = address("postgres", &host, postgres.get_port(), postgres.get_database());
-        return Some(match postgres.get_options().and_then(search_path) {
-            Some(schemas) => format!("{address}?search_path={schemas}"),
-            None => address,
-        });
+        let address = address(postgres.get_username(), &host, postgres.get_port(), postgres.get_database());
+        // Any setting may choose the rows: `search_path`, `role`, or one that a policy reads.
+        return Some(format!("{address}?{}", postgres.get_options().unwrap_or_default()));
     }
-    // The socket is left out, so that one pool may use it while another uses the port of the same server.
     #[cfg(any(feature = "sqlx-mysql", feature = "sea-orm-mysql"))]
-    if let Some(mysql) = (&*options as &dyn std::any::Any).downcast_ref::<sqlx::mysql::MySqlConnectOptions>()
-    {
-        return Some(address("mysql", mysql.get_host(), mysql.get_port(), mysql.get_database()));
+    if let Some(mysql) = (options as &dyn Any).downcast_ref::<sqlx::mysql::MySqlConnectOptions>() {
+        let host = mysql.get_socket().map_or(mysql.get_host().into(), |socket| socket.to_string_lossy());
+        return Some(address(mysql.get_username(), &host, mysql.get_port(), mysql.get_database()));
     }
-    ["PostgreSQL", "MySQL"].contains(&DB::NAME).then(|| address_in_url(&*options))?
+    ["PostgreSQL", "MySQL"].contains(&DB::NAME).then(|| address_in_url(options))?
 }
 
-fn address(scheme: &str, host: &str, port: u16, database: Option<&str>) -> String {
-    format!("{scheme}://{host}:{port}/{}", database.unwrap_or_default())
+fn address(user: &str, host: &str, port: u16, database: Option<&str>) -> String {
+    format!("{user}@{host}:{port}/{}", database.unwrap_or_default())
 }
 
 /// For a database whose feature only sqlx has, so that the type of its options cannot be named here.
@@ -54,15 +77,7 @@ fn address_in_url(options: &impl ConnectOptions) -> Option<String> {
         return None;
     }
     let url = options.to_url_lossy();
-    Some(address(url.scheme(), url.host_str()?, url.port()?, url.path().strip_prefix('/')))
-}
-
-/// The schemas in options such as `-c search_path=a,\ b`. `None` for the default of PostgreSQL.
-#[cfg(any(feature = "sqlx-postgres", feature = "sea-orm-postgres"))]
-fn search_path(options: &str) -> Option<String> {
-    let options = options.replace("\\ ", "").replace('"', "").replace("search-path=", "search_path=");
-    let schemas = options.rsplit_once("search_path=")?.1.split_whitespace().next()?;
-    (!["public", "$user,public"].contains(&schemas)).then(|| schemas.to_owned())
+    Some(address(user, url.host_str()?, url.port()?, url.path().strip_prefix('/')))
 }
 
 #[cfg(test)]
@@ -74,7 +89,7 @@ mod tests {
     fn options_that_fit_into_no_url_have_no_address() {
         let at =
             |host| sqlx::postgres::PgConnectOptions::new().host(host).port(1).username("a").database("shop");
-        assert_eq!(address_in_url(&at("db.test")).as_deref(), Some("postgres://db.test:1/shop"));
+        assert_eq!(address_in_url(&at("db.test")).as_deref(), Some("a@db.test:1/shop"));
         for options in [at("/run/postgresql"), at("::1"), at("db.test").username("a:b/c")] {
             assert_eq!(address_in_url(&options), None);
         }

@@ -25,8 +25,7 @@ pub enum DbErrorKind {
     NestedTransaction,
     /// Blocking code needs a running tokio runtime.
     NoRuntime,
-    /// One [`DbCache`](crate::DbCache) was used with two databases. Only debug builds check it.
-    OtherDatabase,
+
     /// The query has no cache key.
     NoKey,
     /// A loaded value does not provide its id.

@@ -9,10 +9,6 @@ use crate::error::Result;
 
 /// Whether a connection is inside a transaction.
 pub(crate) enum TransactionState<'c> {
-    #[cfg_attr(
-        not(any(feature = "sqlx", feature = "diesel-async")),
-        allow(dead_code, reason = "SeaORM reads on pools and in transactions only")
-    )]
     None,
     /// In a transaction whose end this crate does not see.
     Untracked,
@@ -41,7 +37,7 @@ impl<V: CacheValue> CacheRead<V> {
     /// is tracked: nobody reports the end of another transaction, and its snapshot may be older than an
     /// invalidation that has already returned.
     pub(crate) async fn load_on_connection<E, F, Fut>(
-        self,
+        mut self,
         transaction: TransactionState<'_>,
         load: F,
     ) -> Result<V>
@@ -50,7 +46,11 @@ impl<V: CacheValue> CacheRead<V> {
         F: FnOnce() -> Fut,
         Fut: Future<Output = std::result::Result<V, E>>,
     {
-        if let TransactionState::None = transaction {
+        let is_ordinary = matches!(transaction, TransactionState::None) && !self.is_bypassed;
+        if is_ordinary || self.cached_in_transaction {
+            self.mark_key();
+        }
+        if is_ordinary {
             let loaded = match self.begin(true) {
                 Ok(started) => started.or_load_in_place(load).await,
                 Err(error) => Err(error),
@@ -84,6 +84,38 @@ impl<V: CacheValue> CacheRead<V> {
             fills.list.push(self.fill_after_commit(value.clone()));
         }
         Ok(value)
+    }
+
+    /// The read of a query with bound values, at this place. The key of a collection lacks them, so such a
+    /// read bypasses the cache.
+    #[cfg(any(feature = "sqlx", feature = "sea-orm"))]
+    pub(crate) fn with_bound_values(self, at: &std::panic::Location<'_>) -> Self {
+        use hydracache_runtime::bus_support::Finding;
+        use hydracache_runtime::db_support::{ProblemKind, problems_of, report};
+
+        if self.key_kind != super::policy::KeyKind::OfCollection {
+            return self;
+        }
+        let finding = Finding::new(
+            format_args!("the query of the collection `{}` at {at} has bound values, but no key", self.key),
+            format_args!("give it a `key` with these values"),
+        );
+        report!(problems_of(self.view.cache()), ProblemKind::Bypassed, &at.to_string(), finding = &finding);
+        Self { is_bypassed: true, cached_in_transaction: false, ..self }
+    }
+
+    /// Returns the cached value, or runs `load`, which takes its connection from a pool.
+    #[cfg(any(feature = "sqlx", feature = "sea-orm"))]
+    pub(crate) async fn load_on_pool<E, Fut>(self, load: Fut) -> Result<V>
+    where
+        E: Into<BoxError>,
+        Fut: Future<Output = std::result::Result<V, E>> + Send + 'static,
+    {
+        if self.is_bypassed {
+            // Boxed, so that the future of a hit stays small.
+            return Box::pin(self.load_on_connection(TransactionState::None, || load)).await;
+        }
+        self.load_owned(|_| load).await
     }
 
     /// Prepares to store a value that was read in a tracked transaction.

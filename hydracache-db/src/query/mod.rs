@@ -3,10 +3,9 @@
 #[cfg(any(feature = "sqlx", feature = "diesel-async", feature = "sea-orm"))]
 mod connection_read;
 mod db_query;
-#[cfg_attr(not(feature = "sqlx"), allow(dead_code, reason = "only sqlx shows its statements and databases"))]
-mod key_checks;
 mod many;
 mod options;
+mod origin;
 mod policy;
 mod prepared;
 mod read;
@@ -20,6 +19,10 @@ pub(crate) use db_query::existing;
 pub use many::DbMany;
 #[cfg(feature = "sea-orm")]
 pub(crate) use options::{QueryOptions, query_options_methods};
+#[cfg(any(feature = "sqlx", feature = "diesel-async", feature = "sea-orm"))]
+pub(crate) use origin::Origin;
+#[cfg(feature = "sea-orm")]
+pub(crate) use policy::KeyKind;
 pub use policy::{PreparedQueryPolicy, QueryCachePolicy};
 pub use prepared::PreparedQuery;
 #[cfg(any(feature = "sqlx", feature = "diesel-async", feature = "sea-orm"))]

@@ -37,8 +37,24 @@ use super::options::{QueryOptions, only_method, preset_methods, query_options_me
 pub struct QueryCachePolicy {
     pub(crate) query_options: QueryOptions,
     pub(crate) key: Option<String>,
+    pub(super) key_kind: KeyKind,
     /// The name of the entity or collection, for errors.
     pub(crate) subject: Option<Cow<'static, str>>,
+}
+
+/// Where the key of a query comes from.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) enum KeyKind {
+    /// The program has chosen it.
+    #[default]
+    Given,
+    /// The name and the id of an entity.
+    OfRow,
+    /// The name of a collection, which says nothing of the values that the query binds.
+    OfCollection,
+    /// A digest of the statement and its values.
+    #[cfg_attr(not(feature = "sea-orm"), allow(dead_code, reason = "only SeaORM has such keys"))]
+    OfStatement,
 }
 
 impl QueryCachePolicy {
@@ -55,7 +71,7 @@ impl QueryCachePolicy {
     pub fn entity(mut self, name: &str, id: impl KeySegment) -> Self {
         self.query_options.tags.lookup.get_or_insert_with(|| name.to_owned().into());
         let key = CacheKeyBuilder::new().entity(name, &id).build_string();
-        self.about(name.to_owned()).key(key).tags(Tag::all_of_entity(name, id))
+        self.about(name.to_owned()).keyed(key, KeyKind::OfRow).tags(Tag::all_of_entity(name, id))
     }
 
     /// Caches the result as one entity of type `E`, which defines the key and the tags, including the tag of
@@ -68,20 +84,25 @@ impl QueryCachePolicy {
         self.query_options.tags.add_entity::<E>();
         self.query_options.tags.lookup = Some(E::ENTITY.into());
         let key: CacheKey = E::entity_key(&id);
-        self.about(E::ENTITY).key(key.as_str()).tags(tags_of_id::<E>(&id))
+        self.about(E::ENTITY).keyed(key.as_str(), KeyKind::OfRow).tags(tags_of_id::<E>(&id))
     }
 
     /// Caches the result as a whole collection: its key and one of its tags are `name`. Writes of an entity
     /// of the collection invalidate it.
     pub fn collection(mut self, name: &str) -> Self {
         self.query_options.tags.lookup = None;
-        self.about(name.to_owned()).key(name).collection_tag(name)
+        // A name such as `orders:42` has the id that the query binds.
+        let kind = if name.contains(':') { KeyKind::Given } else { KeyKind::OfCollection };
+        self.about(name.to_owned()).keyed(name, kind).collection_tag(name)
     }
 
     /// Sets the cache key, which is unique in the namespace.
-    pub fn key(mut self, key: impl Into<String>) -> Self {
-        self.key = Some(key.into());
-        self
+    pub fn key(self, key: impl Into<String>) -> Self {
+        self.keyed(key, KeyKind::Given)
+    }
+
+    pub(crate) fn keyed(self, key: impl Into<String>, key_kind: KeyKind) -> Self {
+        Self { key: Some(key.into()), key_kind, ..self }
     }
 
     /// Adds the tags that a loaded value of type `E` declares itself. The write of any `E` still invalidates

@@ -10,7 +10,8 @@ use hydracache_runtime::db_support::{
 use hydracache_runtime::{CacheKey, CacheOptions, CacheResult, CacheValue, KeySegment, Tag, TypedCache};
 
 use super::db_query::{DbQuery, existing};
-use super::policy::{PreparedQueryPolicy, QueryCachePolicy};
+use super::origin::Origin;
+use super::policy::{KeyKind, PreparedQueryPolicy, QueryCachePolicy};
 use super::read::{exists, finish};
 use super::tags::Rows;
 use crate::boxed::BoxError;
@@ -92,7 +93,7 @@ impl<T: CacheValue> PreparedQuery<T> {
     pub fn id(&self, id: impl KeySegment) -> DbQuery<T> {
         let Prepared { db, policy: PreparedQueryPolicy { query_options, entity, ignore_case }, .. } =
             &*self.0;
-        let policy = QueryCachePolicy { query_options: query_options.clone(), key: None, subject: None };
+        let policy = QueryCachePolicy { query_options: query_options.clone(), ..QueryCachePolicy::default() };
         db.cached_with(match entity {
             Some(entity) if *ignore_case => policy.entity(entity, EntityId(id)),
             Some(entity) => policy.entity(entity, id),
@@ -187,14 +188,18 @@ impl<T: CacheValue> PreparedQuery<T> {
             accepts,
             in_place: false,
         };
+        let mark = self.mark(Origin::default());
         let write_key = |key: &mut KeyBuf| {
             key.push_raw(&prepared.full_prefix);
             prepared.push_id(key, id);
+            if let Some(mark) = &mark {
+                key.push_raw(mark);
+            }
         };
         if let Some(row) = hit(&prepared.view, write_key, &request) {
             return Ok(row);
         }
-        let started = prepared.begin(id, &request);
+        let started = prepared.begin(id, mark.as_deref(), &request);
         let context = prepared.context(operation, id);
         let checked = self.check_entity(operation);
         Err(Box::pin(async move {
@@ -215,6 +220,12 @@ impl<T: CacheValue> PreparedQuery<T> {
         let message =
             "the prepared query has no entity: set one with `entity(\"user\")` or `cache_entity::<User>()`";
         Err(DbError::new(DbErrorKind::NoKey, self.bulk_context(operation), message))
+    }
+
+    /// What follows the id in the keys of a read with this origin.
+    #[inline]
+    pub(super) fn mark(&self, origin: Origin) -> Option<String> {
+        self.0.db.mark_of(&self.0.key_prefix, KeyKind::OfRow, origin)
     }
 
     pub(super) fn options(&self) -> &CacheOptions {
@@ -279,8 +290,15 @@ impl<T: CacheValue> Prepared<T> {
 
     /// Starts a read after a miss. Not inlined, to keep the code of a hit small.
     #[cold]
-    fn begin(&self, id: &impl KeySegment, request: &Request<'_>) -> CacheResult<Box<ReadThrough<Option<T>>>> {
-        begin(&self.view, self.key(id).as_str(), request).map(Box::new)
+    fn begin(
+        &self,
+        id: &impl KeySegment,
+        mark: Option<&str>,
+        request: &Request<'_>,
+    ) -> CacheResult<Box<ReadThrough<Option<T>>>> {
+        let mut key = self.key(id);
+        key.push_raw(mark.unwrap_or_default());
+        begin(&self.view, key.as_str(), request).map(Box::new)
     }
 
     fn context(&self, operation: &'static str, id: &impl KeySegment) -> Context {

@@ -5,13 +5,20 @@ use hydracache_runtime::db_support::{
 };
 use hydracache_runtime::{CacheOptions, CacheResult, CacheValue, RefreshOptions, TypedCache};
 
+use super::origin::Origin;
+use super::policy::KeyKind;
 use crate::boxed::BoxError;
+use crate::cache::DbCache;
 use crate::error::{Context, DbError, DbErrorKind, Result};
 
 /// A read through the cache with its final key and options.
 pub(crate) struct CacheRead<V> {
     pub(super) view: TypedCache<V>,
+    pub(super) db: DbCache,
     pub(super) key: String,
+    pub(super) key_kind: KeyKind,
+    /// `None` for a closure.
+    pub(super) origin: Option<Origin>,
     pub(super) options: CacheOptions,
     pub(super) refresh: Option<Box<RefreshOptions>>,
     pub(super) value_hook: Option<ValueHook>,
@@ -23,19 +30,48 @@ pub(crate) struct CacheRead<V> {
         allow(dead_code, reason = "without these drivers, there are no reads on a connection")
     )]
     pub(super) cached_in_transaction: bool,
+    /// Whether the read neither uses nor fills the cache.
+    #[cfg_attr(
+        not(any(feature = "sqlx", feature = "diesel-async", feature = "sea-orm")),
+        allow(dead_code, reason = "only these drivers show bound values")
+    )]
+    pub(super) is_bypassed: bool,
     pub(super) context: Context,
+}
+
+impl<V> CacheRead<V> {
+    /// Whether the key is the id of a row.
+    pub(crate) fn is_lookup(&self) -> bool {
+        self.key_kind == KeyKind::OfRow
+    }
+
+    /// The read of a driver's query.
+    #[cfg(any(feature = "sqlx", feature = "diesel-async", feature = "sea-orm"))]
+    pub(crate) fn of(self, origin: Origin) -> Self {
+        Self { origin: Some(origin), ..self }
+    }
+
+    /// Gives the key its mark. Call it only for a read that uses the cache, because no other should count as
+    /// the first.
+    pub(super) fn mark_key(&mut self) {
+        // A closure shows nothing. Only as a lookup by id does it share the entry of a statement.
+        let Some(origin) = self.origin.or(self.is_lookup().then(Origin::default)) else { return };
+        let mark = self.db.mark_of(&self.key, self.key_kind, origin);
+        self.key.extend(mark);
+    }
 }
 
 impl<V: CacheValue> CacheRead<V> {
     /// Returns the cached value, or runs `load` and caches its result.
     ///
     /// The load owns its data, so a refresh or `adopt` can move it to the background.
-    pub(crate) async fn load_owned<E, F, Fut>(self, load: F) -> Result<V>
+    pub(crate) async fn load_owned<E, F, Fut>(mut self, load: F) -> Result<V>
     where
         E: Into<BoxError>,
         F: FnOnce(&Context) -> Fut,
         Fut: Future<Output = std::result::Result<V, E>> + Send + 'static,
     {
+        self.mark_key();
         let loaded = match self.begin(false) {
             Ok(started) => started.or_load(|| load(&self.context)).await,
             Err(error) => Err(error),

@@ -7,7 +7,7 @@
 use ::sea_orm::{DatabaseConnection, DatabaseConnectionType};
 use hydracache_runtime::db_support::queue;
 
-use crate::pool_address::address_of;
+use crate::pool_address::database_of;
 
 /// Awaits a query in a loader. If all callers of the load give up while the pool is exhausted, it is
 /// cancelled.
@@ -66,7 +66,7 @@ fn is_exhausted(db: &DatabaseConnection) -> bool {
         .unwrap_or(false)
 }
 
-/// The address of the database, without the user and the settings. `None` if the driver does not show it.
-pub(super) fn address(db: &DatabaseConnection) -> Option<String> {
-    with_pool!(db, pool => address_of(pool)).flatten()
+/// A hash of the database and the role. `None` if the driver does not show them.
+pub(super) fn database(db: &DatabaseConnection) -> Option<u64> {
+    with_pool!(db, pool => database_of(pool)).flatten()
 }

@@ -7,7 +7,7 @@ use ::sea_orm::{ConnectionTrait, DatabaseExecutor, DbErr, SelectorTrait, Stateme
 use hydracache_runtime::{CacheValue, Tag};
 
 use super::cached_select::{CachedSelect, EntityNames};
-use super::pool::{address, queue_for_query};
+use super::pool::{database, queue_for_query};
 use super::primary_key::row_tag;
 use super::query_key::{Shape, key_of};
 use super::select::SeaOrmSelect;
@@ -16,7 +16,7 @@ use super::tables::tables_in;
 use crate::boxed::BoxFuture;
 use crate::entity_tags::list_tag;
 use crate::error::Result;
-use crate::query::{CacheRead, DbQuery, TransactionState, existing};
+use crate::query::{CacheRead, DbQuery, KeyKind, Origin, TransactionState, existing};
 
 impl<Q: SeaOrmSelect, S: SelectorTrait + 'static> CachedSelect<Q, S>
 where
@@ -98,7 +98,10 @@ where
         };
         let tables = Q::tables();
         if let Some(table) = tables.first() {
-            policy.key.get_or_insert_with(|| key_of(table, &statement, shape, type_name::<S::Item>()));
+            if policy.key.is_none() {
+                policy = policy
+                    .keyed(key_of(table, &statement, shape, type_name::<S::Item>()), KeyKind::OfStatement);
+            }
             policy.subject.get_or_insert_with(|| (*table).to_owned().into());
         }
         for joined in tables_in(&statement.sql).iter().filter(|table| !tables.contains(&table.as_str())) {
@@ -135,15 +138,18 @@ async fn run<V: CacheValue>(
     at: &'static Location<'static>,
     fetch: Fetch<V>,
 ) -> Result<V> {
+    let has_values = statement.values.as_ref().is_some_and(|values| !values.0.is_empty());
+    let read = if has_values { read.with_bound_values(at) } else { read };
+    let sql = Some(statement.sql.as_str());
     match on {
         RunOn::Pool(pool) => {
-            read.check_database(|| address(&pool))?;
-            read.check_statement(Some(&statement.sql), at);
+            let read = read.of(Origin::new(sql, database(&pool)));
             let load =
                 async move { queue_for_query(&pool, fetch(&DatabaseExecutor::from(&pool), statement)).await };
-            read.load_owned(|_| load).await
+            read.load_on_pool(load).await
         }
         RunOn::Transaction(transaction, fills) => {
+            let read = read.of(Origin::new(sql, None));
             let load = || async move { fetch(&DatabaseExecutor::from(transaction), statement).await };
             let state = fills.map_or(TransactionState::Untracked, TransactionState::Tracked);
             read.load_on_connection(state, load).await

@@ -12,8 +12,8 @@ use super::source::{RunOn, SqlxSource};
 use crate::boxed::BoxFuture;
 use crate::connection_queue::queue_for_connection;
 use crate::error::Result;
-use crate::pool_address::address_of;
-use crate::query::{CacheRead, DbMany, DbQuery, TransactionState, existing};
+use crate::pool_address::database_of;
+use crate::query::{CacheRead, DbMany, DbQuery, Origin, TransactionState, existing};
 
 /// Cached reads with queries of sqlx.
 ///
@@ -148,7 +148,7 @@ where
     ///
     /// The same as [`load_many`](Self::load_many), with the error of sqlx as the source.
     pub fn sqlx_many<DB, Q>(
-        self,
+        mut self,
         pool: &Pool<DB>,
         mut query: impl FnMut(Vec<I>) -> Q + Send,
     ) -> impl Future<Output = Result<HashMap<I, T>>> + Send
@@ -156,6 +156,7 @@ where
         DB: Database,
         Q: SqlxQuery<DB, T>,
     {
+        self.origin = Origin::new(None, database_of(pool));
         let pool = pool.clone();
         self.load_many(move |missing| {
             let (pool, query) = (pool.clone(), query(missing).into_owned());
@@ -180,26 +181,23 @@ where
         + Send
         + 'static,
 {
-    match on {
+    let read = if query.has_values() { read.with_bound_values(at) } else { read };
+    let database = if let RunOn::Pool(pool) = &on { database_of(pool) } else { None };
+    let origin = Origin::new(query.statement(read.is_lookup()), database);
+    let read = read.of(origin);
+    let (connection, transaction) = match on {
         RunOn::Pool(pool) => {
-            read.check_database(|| address_of(&pool))?;
-            read.check_statement(query.sql(), at);
             let load = async move {
                 let mut connection = queue_for_connection(pool.acquire()).await?;
                 fetch(query, &mut connection).await
             };
-            read.load_owned(|_| load).await
+            return read.load_on_pool(load).await;
         }
         RunOn::Connection(connection) => {
             let transaction = TransactionState::of_connection(connection.is_in_transaction());
-            if let TransactionState::None = transaction {
-                read.check_statement(query.sql(), at);
-            }
-            read.load_on_connection(transaction, || fetch(query, connection)).await
+            (connection, transaction)
         }
-        RunOn::Transaction(connection, fills) => {
-            let transaction = TransactionState::Tracked(fills);
-            read.load_on_connection(transaction, || fetch(query, connection)).await
-        }
-    }
+        RunOn::Transaction(connection, fills) => (connection, TransactionState::Tracked(fills)),
+    };
+    read.load_on_connection(transaction, || fetch(query, connection)).await
 }

@@ -3,7 +3,7 @@
 use std::fmt;
 
 use ::sqlx::query::{Map, Query, QueryAs, QueryScalar};
-use ::sqlx::{Database, Error, Execute, Executor, FromRow, IntoArguments, QueryBuilder, SqlStr};
+use ::sqlx::{Arguments, Database, Error, Execute, Executor, FromRow, IntoArguments, QueryBuilder, SqlStr};
 
 use crate::boxed::{BoxError, BoxFuture};
 
@@ -30,10 +30,12 @@ pub trait SqlxQuery<DB: Database, T>: Send {
 /// A query that owns its data.
 #[doc(hidden)]
 pub trait RunQuery<DB: Database, T>: Send + 'static {
-    /// The SQL text, if sqlx shows it.
-    fn sql(&self) -> Option<&str> {
-        None
-    }
+    /// A text that tells the statement from others: its SQL, if sqlx shows it. `is_lookup` says that the key
+    /// is the id of a row.
+    fn statement(&self, is_lookup: bool) -> Option<&str>;
+
+    /// Whether it is known to have bound values.
+    fn has_values(&self) -> bool;
 
     /// Returns the first row, if there is one.
     fn row(self, on: &mut DB::Connection) -> BoxFuture<'_, Result<Option<T>, Error>>;
@@ -97,8 +99,12 @@ where
     T: Send + 'static,
     for<'c> &'c mut DB::Connection: Executor<'c, Database = DB>,
 {
-    fn sql(&self) -> Option<&str> {
+    fn statement(&self, _: bool) -> Option<&str> {
         Some(self.statement.sql.as_str())
+    }
+
+    fn has_values(&self) -> bool {
+        matches!(&self.statement.arguments, Some(Ok(Some(values))) if values.len() > 0)
     }
 
     fn row(self, on: &mut DB::Connection) -> BoxFuture<'_, Result<Option<T>, Error>> {
@@ -192,6 +198,17 @@ where
     T: Send + Unpin + 'static,
     for<'c> &'c mut DB::Connection: Executor<'c, Database = DB>,
 {
+    /// sqlx hides the SQL and the values of a `Map`, as `query_as!` makes it. The name of its closure at
+    /// least has the function that contains the query. Many functions look up the same row, so those must
+    /// keep sharing its entry.
+    fn statement(&self, is_lookup: bool) -> Option<&str> {
+        if is_lookup { None } else { Some(std::any::type_name::<F>()) }
+    }
+
+    fn has_values(&self) -> bool {
+        false
+    }
+
     fn row(self, on: &mut DB::Connection) -> BoxFuture<'_, Result<Option<T>, Error>> {
         Box::pin(self.fetch_optional(on))
     }

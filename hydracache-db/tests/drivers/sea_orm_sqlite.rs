@@ -16,15 +16,21 @@ async fn place() -> Option<Place> {
 
 tests_on!(place());
 
-#[cfg(debug_assertions)]
 #[tokio::test]
-async fn one_name_for_two_databases_is_refused() {
-    use hydracache_db::sea_orm::{DbErrorKind, SeaOrmSelect, sea_orm::EntityTrait};
+async fn each_database_and_each_statement_under_one_key_has_its_own_entry() {
+    use hydracache_db::sea_orm::{SeaOrmSelect, sea_orm::EntityTrait};
     use sea_orm_suite::entities::Users;
 
     let (Some(one), Some(other)) = (place().await, place().await) else { return };
+    other.run("delete from users").await;
     let read = || Users::find_by_id(42).cached(&one.cache);
     assert!(read().one(&one.db).await.unwrap().is_some());
-    let error = read().one(&other.db).await.unwrap_err();
-    assert_eq!(error.kind(), DbErrorKind::OtherDatabase, "{error}");
+    assert!(read().one(&other.db).await.unwrap().is_none());
+
+    assert!(!Users::find().cached(&one.cache).key("some").all(&one.db).await.unwrap().is_empty());
+    assert!(Users::find_by_id(0).cached(&one.cache).key("some").all(&one.db).await.unwrap().is_empty());
+    for (id, rows) in [(42, 1), (0, 0)] {
+        let list = Users::find_by_id(id).cached(&one.cache).collection("users");
+        assert_eq!(list.all(&one.db).await.unwrap().len(), rows);
+    }
 }

@@ -44,21 +44,6 @@ async fn queries_run_on_pools_and_connections() {
     }
 }
 
-#[cfg(debug_assertions)]
-#[tokio::test]
-async fn one_name_for_two_databases_is_refused() {
-    let (one, other, users) = (pool().await, pool().await, users());
-    let read = async |users: &DbCache, pool: &SqlitePool| {
-        let name = sqlx::query_scalar("select name from users where id = 42");
-        users.entity::<String>("user", 42).sqlx_one(pool, name).await
-    };
-    assert_eq!(read(&users, &one).await.unwrap(), "Ada");
-    let error = read(&users, &other).await.unwrap_err();
-    assert_eq!(error.kind(), DbErrorKind::OtherDatabase);
-    assert!(error.to_string().contains("`db`") && error.to_string().contains("with_replicas"), "{error}");
-    assert_eq!(read(&users.with_replicas(), &other).await.unwrap(), "Ada");
-}
-
 #[tokio::test]
 async fn each_kind_of_query_is_supported() {
     let (pool, users) = (pool().await, users());

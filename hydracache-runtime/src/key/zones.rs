@@ -1,4 +1,4 @@
-//! Marks in keys: time zones, the order of maps, and the types that a signature does not name.
+//! Marks in keys: time zones, the order of maps, the types that a signature does not name, and queries.
 //!
 //! A date-time is written in UTC. In another zone a mark follows, such as `%zone(3600)`, because a function
 //! may return something else there. So does `%type(u64)` for an `impl Trait`. A map is written sorted,
@@ -7,6 +7,8 @@
 //! - Other processes get the key without marks, which is its stored form.
 //! - An entry with marks has the tag of its instants, whose version each write of such a key bumps.
 //! - Tags have no marks.
+//!
+//! The key of a `DbCache` may end with `%query(HASH)`, which tells two statements or databases apart.
 
 use std::borrow::Cow;
 use std::fmt::Display;
@@ -16,7 +18,7 @@ use std::sync::{LazyLock, OnceLock};
 use foldhash::HashSet;
 
 use super::bytes::has_byte;
-use super::digest::head_of;
+use super::digest::{before_digest, head_of};
 use super::function::{function_of, split};
 use crate::base::platform::wall_clock;
 
@@ -24,6 +26,9 @@ const BEGIN: &str = "%zone(";
 const BEGIN_OF_TYPE: &str = "%type(";
 /// No name of a type begins with `#`.
 const BEGIN_OF_LOCAL_TYPE: &str = "%type(#";
+const BEGIN_OF_QUERY: &str = "%query(";
+/// The length of the hash in the mark of a query.
+const QUERY_DIGITS: usize = 16;
 pub(super) const END: char = ')';
 
 /// The escaped names of the functions whose keys may have marks of types.
@@ -37,6 +42,21 @@ pub(crate) fn register_type_marks(namespaces: impl Iterator<Item = &'static str>
 /// The mark of a zone whose text is escaped and has no `)`.
 pub(super) fn mark(zone: impl Display) -> String {
     format!("{BEGIN}{zone}{END}")
+}
+
+/// The mark at the end of a key that tells a query from others with that key.
+pub fn query_mark(hash: u64) -> String {
+    format!("{BEGIN_OF_QUERY}{hash:0QUERY_DIGITS$x}{END}")
+}
+
+/// The key without the marks of queries at its end. `None` if it has none.
+pub fn before_query_marks(key: &str) -> Option<&str> {
+    fn before_one(key: &str) -> Option<&str> {
+        let until_end = key.strip_suffix(END)?;
+        let (before, hash) = until_end.split_at_checked(until_end.len().checked_sub(QUERY_DIGITS)?)?;
+        before.strip_suffix(BEGIN_OF_QUERY).filter(|_| hash.bytes().all(|digit| digit.is_ascii_hexdigit()))
+    }
+    std::iter::successors(before_one(key), |key| before_one(key)).last()
 }
 
 /// Passes the mark of a type to `write` in pieces. Besides `%` and `:`, a `)` in the name is escaped, because
@@ -118,18 +138,32 @@ pub(crate) fn without_zones(text: &str) -> Cow<'_, str> {
 }
 
 /// The text without its marks. Returns `None` if it has none.
+pub(super) fn remove_marks(text: &str) -> Option<String> {
+    match before_query_marks(text) {
+        Some(key) => Some(remove_marks_of_arguments(key).unwrap_or_else(|| key.to_owned())),
+        None => remove_marks_of_arguments(text),
+    }
+}
+
+/// As [`remove_marks`], for zones and types.
 ///
 /// A manual key may only resemble one with marks. So marks of types count only in the key of a function, and
-/// marks of zones only if the rest [may have marks](may_have_marks).
-pub(super) fn remove_marks(text: &str) -> Option<String> {
+/// marks of zones only if the rest [may have marks](may_have_marks), or if the mark is the digest in a stored
+/// form.
+fn remove_marks_of_arguments(text: &str) -> Option<String> {
     let without_types = match remove_all(text, BEGIN_OF_TYPE) {
         Some(without_types) if function_of(text).is_some() => Some(without_types),
         _ => None,
     };
     match remove_all(without_types.as_deref().unwrap_or(text), BEGIN) {
-        Some(instants) if may_have_marks(&instants) => Some(instants),
+        Some(instants) if may_have_marks(&instants) || ends_with_digest(text) => Some(instants),
         _ => without_types,
     }
+}
+
+/// Whether the last mark is a digest. It stands for marks that have made the key too long.
+fn ends_with_digest(text: &str) -> bool {
+    text.strip_suffix(END).and_then(before_digest).is_some()
 }
 
 /// Removes each mark that starts with `begin`. Returns `None` if there is none, or if one has no end.
@@ -160,6 +194,15 @@ mod tests {
         assert_eq!(mark, "%type((a%3A%3AB, fn(%29%29)");
         assert_eq!(without_zones(&format!("f@0:1%3A2%zone(60){mark}{mark}")), "f@0:1%3A2");
         assert_eq!(without_zones(&format!("manual:7{mark}")), format!("manual:7{mark}"));
+    }
+
+    #[test]
+    fn the_marks_of_queries_count_only_at_the_end() {
+        let mark = query_mark(7);
+        assert_eq!(without_zones(&format!("db:1%3A2%zone(60){mark}{mark}")), "db:1%3A2");
+        for text in [format!("db:{mark}:more"), "db:%query(7)".to_owned()] {
+            assert_eq!(without_zones(&text), text);
+        }
     }
 
     #[test]

@@ -7,7 +7,7 @@ use anyhow::{Context as _, Result, bail};
 use hydracache::cluster::ClusterControlPlane as _;
 use hydracache::tier::Tier;
 use hydracache::{HydraCache, Runtime};
-use hydracache_compatibility::service::{Service, WAYS};
+use hydracache_compatibility::service::{QUERY, Service, WAYS};
 use hydracache_compatibility::{
     entity_samples, row_samples, samples, shared_samples, tier_samples, unique_name,
 };
@@ -124,7 +124,7 @@ async fn answer(service: &Service, address: &str, run: impl AsyncFn(&str, &str) 
 
 /// Lets loads race with the writes.
 async fn keep_reading(service: Service) -> Result<()> {
-    for way in WAYS.iter().cycle() {
+    for way in WAYS.iter().chain([&QUERY]).cycle() {
         service.read(way).await?;
         tokio::time::sleep(PAUSE).await;
     }

@@ -1,16 +1,21 @@
 //! Cached reads of numbers in files, and each way to invalidate them.
 
 use std::path::{Path, PathBuf};
+use std::sync::LazyLock;
 use std::{fs, io};
 
 use anyhow::{Result, bail};
 use hydracache::writes::AtCommit;
 use hydracache::{HydraCache, HydraCacheEntity, cached, invalidates};
+use hydracache_db::sqlx::sqlx::{self, SqlitePool};
 use hydracache_db::{BeginTransaction, DbCache};
 use serde::{Deserialize, Serialize};
 
 /// The ways to invalidate. Each has a value and a file of that name.
 pub const WAYS: [&str; 6] = ["key", "tag", "all", "entity", "list", "namespace"];
+
+/// A further way, for rolling deploys only: the key of two statements. The samples do not have it.
+pub const QUERY: &str = "query";
 
 #[derive(Clone, Serialize, Deserialize, HydraCacheEntity)]
 #[hydracache(entity = "row", collection = "rows", id = i64)]
@@ -40,6 +45,10 @@ fn by_tag(tx: &mut impl AtCommit) {}
 #[invalidates(all(total), at = commit(tx))]
 fn by_function(tx: &mut impl AtCommit) {}
 
+/// Only runs the statements of [`QUERY`]. Their numbers come from the file.
+static POOL: LazyLock<SqlitePool> =
+    LazyLock::new(|| SqlitePool::connect_lazy("sqlite::memory:").expect("the URL is valid"));
+
 /// The service of one process.
 #[derive(Debug, Clone)]
 pub struct Service {
@@ -67,8 +76,21 @@ impl Service {
                 .0
             }
             "namespace" => self.db.cached::<Row>().key(name).load(|| row).await?.0,
+            QUERY => self.one_statement().await?.min(self.another_statement().await?),
             _ => number(&self.folder, name).await?,
         })
+    }
+
+    async fn one_statement(&self) -> Result<u64> {
+        let file = self.folder.join(QUERY);
+        let query = sqlx::query("select 1").try_map(move |_| Ok(read_file(&file)?));
+        Ok(self.db.cached().key(QUERY).sqlx_one(&*POOL, query).await?)
+    }
+
+    async fn another_statement(&self) -> Result<u64> {
+        let file = self.folder.join(QUERY);
+        let query = sqlx::query("select 2").try_map(move |_| Ok(read_file(&file)?));
+        Ok(self.db.cached().key(QUERY).sqlx_one(&*POOL, query).await?)
     }
 
     /// Invalidates without a transaction.
@@ -80,6 +102,7 @@ impl Service {
             "entity" => self.db.invalidate_entity::<Row>(1).await?,
             "list" => self.db.invalidate_entity::<Row>(2).await?,
             "namespace" => self.db.clear().await?,
+            QUERY => drop(self.db.invalidate_key(QUERY).await?),
             _ => bail!("there is no way `{way}`"),
         }
         Ok(())
@@ -95,6 +118,7 @@ impl Service {
             "entity" => _ = tx.invalidates_entity::<Row>(1),
             "list" => _ = tx.invalidates_entity::<Row>(2),
             "namespace" => _ = tx.invalidates_all(),
+            QUERY => _ = tx.invalidates_key(QUERY),
             _ => bail!("there is no way `{way}`"),
         }
         Ok(tx.commit().await?)

@@ -13,7 +13,7 @@ use super::node::Node;
 use super::program::Program;
 
 /// The ways in which the program invalidates. Each has a value of its own.
-const WAYS: [&str; 6] = ["key", "tag", "all", "entity", "list", "namespace"];
+const WAYS: [&str; 7] = ["key", "tag", "all", "entity", "list", "namespace", "query"];
 
 /// How long an old value may be seen after a write, except in a cluster.
 const DELAY: Duration = Duration::from_secs(2);

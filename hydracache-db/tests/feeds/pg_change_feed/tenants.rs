@@ -1,6 +1,6 @@
 //! A schema for each tenant, with the same table in each.
 
-use hydracache_db::{DbCache, DbErrorKind, outbox, postgres};
+use hydracache_db::{DbCache, outbox, postgres};
 use hydracache_runtime::HydraCache;
 use sqlx::PgPool;
 use sqlx::postgres::PgConnectOptions;
@@ -53,15 +53,22 @@ async fn a_replaced_table_of_each_tenant_is_reported_until_it_has_triggers() {
 }
 
 #[tokio::test]
-#[cfg_attr(not(debug_assertions), ignore = "only debug builds check it")]
-async fn one_db_cache_refuses_a_second_schema() {
+async fn each_schema_and_each_role_has_its_own_entries() {
     let Some(pools) = tenants().await else { return };
+    run(&pools[1], "update users set name = 'Grace'").await;
     let users = DbCache::new(HydraCache::local().build(), "users");
-    let read = async |pool: &PgPool| {
-        users.for_entity::<User>(1).sqlx_one(pool, sqlx::query_as("select * from users")).await
+    let name = async |pool: &PgPool| {
+        users.for_entity::<User>(1).sqlx_one(pool, sqlx::query_as("select * from users")).await.unwrap().name
     };
-    read(&pools[0]).await.unwrap();
-    let other_settings = (*pools[0].connect_options()).clone().options([("statement_timeout", "1h")]);
-    read(&PgPool::connect_lazy_with(other_settings)).await.unwrap();
-    assert_eq!(read(&pools[1]).await.unwrap_err().kind(), DbErrorKind::OtherDatabase);
+    assert_eq!([name(&pools[0]).await, name(&pools[1]).await], ["Ada", "Grace"]);
+
+    let options = || (*pools[0].connect_options()).clone();
+    let role = async |options| -> String {
+        let query = sqlx::query_scalar("select current_user::text");
+        users.cached().key("role").sqlx_one(PgPool::connect_lazy_with(options), query).await.unwrap()
+    };
+    let loads = users.cache().stats().loads;
+    assert_eq!(role(options()).await, role(options().application_name("another pool")).await);
+    assert_eq!(users.cache().stats().loads, loads + 1);
+    assert_eq!(role(options().options([("role", "pg_monitor")])).await, "pg_monitor");
 }

@@ -1,9 +1,13 @@
-//! A write of a key invalidates its entries in all time zones and of all types, see `key/zones.rs`.
+//! A write of a key invalidates its entries in all time zones, of all types and of all queries, see
+//! `key/zones.rs`.
+
+use std::collections::BTreeSet;
 
 use xxhash_rust::xxh3::xxh3_64;
 
 use crate::base::fault_injection::{PlantedBug, planted};
-use crate::base::sync::{AtomicBool, AtomicU64, Ordering};
+use crate::base::sync::{AtomicBool, AtomicU64, Ordering, PlainMutex};
+use crate::dependency::name_prefix;
 use crate::engine::{Engine, Initiator};
 use crate::entry::Entry;
 use crate::invalidation::CacheInvalidation;
@@ -20,6 +24,9 @@ pub(in crate::engine) struct Zones {
     are_in_use: AtomicBool,
     /// Writes with a higher sequence number have seen `are_in_use`. 0 while zones are not in use.
     since: AtomicU64,
+    /// The first segments of the keys that have marks although [`may_have_marks`] does not show it, as those
+    /// of queries. Each new one moves `since`.
+    namespaces: PlainMutex<BTreeSet<String>>,
 }
 
 impl Zones {
@@ -38,8 +45,11 @@ impl Engine {
     /// read stamp.
     #[inline]
     pub(crate) fn add_zone_tag(&self, key: Key<'_>, tags: &mut EntryTags) {
-        if key.without_marks().is_some() {
+        if let Some(in_utc) = key.without_marks() {
             self.use_zones();
+            if !may_have_marks(&in_utc) {
+                self.use_marks_in(name_prefix(&in_utc));
+            }
             // This cannot fail: the limit on tags leaves room for this one.
             let _ = tags.add(&[tag_of_instants(key.as_str()).into()]);
         }
@@ -47,7 +57,7 @@ impl Engine {
 
     /// Makes all later writes of keys invalidate the tags of their instants.
     fn use_zones(&self) {
-        let Zones { are_in_use, since } = &self.zones;
+        let Zones { are_in_use, since, .. } = &self.zones;
         if since.load(Ordering::Acquire) == 0 {
             are_in_use.store(true, Ordering::Relaxed);
             // This thread sets the flag and then takes a number. A write takes a number and then reads the
@@ -55,6 +65,22 @@ impl Engine {
             let before = self.validity.next_seq() - 1;
             let _ = since.compare_exchange(0, before, Ordering::AcqRel, Ordering::Acquire);
         }
+    }
+
+    /// Makes all later writes of keys in this namespace invalidate the tags of their instants.
+    #[cold]
+    fn use_marks_in(&self, namespace: &str) {
+        let mut namespaces = self.zones.namespaces.lock();
+        if !namespaces.contains(namespace) {
+            namespaces.insert(namespace.to_owned());
+            // A write takes a number and then the lock. So it either has a lower number, or finds the name.
+            self.zones.since.fetch_max(self.validity.next_seq(), Ordering::AcqRel);
+        }
+    }
+
+    /// Whether this cache may have entries of this key with marks. Call it after `uses_zones`.
+    fn may_have_variants(&self, in_utc: &str) -> bool {
+        may_have_marks(in_utc) || self.zones.namespaces.lock().contains(name_prefix(in_utc))
     }
 
     fn uses_zones(&self) -> bool {
@@ -72,7 +98,7 @@ impl Engine {
             self.remove_one(self.key(in_utc), by);
             self.remove_other_versions(in_utc.into(), by);
         }
-        if self.uses_zones() && may_have_marks(in_utc.as_deref().unwrap_or_else(|| key.as_str())) {
+        if self.uses_zones() && self.may_have_variants(in_utc.as_deref().unwrap_or_else(|| key.as_str())) {
             self.end_tag(&tag_of_instants(key.as_str()));
         }
     }

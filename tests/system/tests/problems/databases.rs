@@ -150,17 +150,6 @@ pub(crate) async fn unknown_connection(cured: bool) -> Runtime {
     runtime
 }
 
-pub(crate) async fn two_statements(cured: bool) -> Runtime {
-    let (runtime, pool) = (installed(local()), pool().await);
-    let db = DbCache::new(runtime.default_cache().clone(), "shop");
-    let read = async |key: &str, sql: &'static str| -> (i64,) {
-        db.cached().key(key).sqlx_one(&pool, sqlx::query_as(sql)).await.unwrap()
-    };
-    read("one", "select 1").await;
-    assert_eq!(read(if cured { "two" } else { "one" }, "select 2").await == (2,), cured);
-    runtime
-}
-
 pub(crate) async fn attached_early(cured: bool) -> Runtime {
     let (runtime, mut connection) =
         (installed(local()), SqliteConnection::connect_with(&file()).await.unwrap());
