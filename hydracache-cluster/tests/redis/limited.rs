@@ -16,6 +16,10 @@ pub(crate) fn limitations(url: &str) -> Vec<String> {
         assert_shared(&here, &there).await;
         there.read("key").await;
         change(&here, &there, 1).await;
+        // The erasure after a flush must not cost the connection.
+        here.cache.flush().await.unwrap();
+        here.cache.drain(crate::process::PATIENT).await.unwrap();
+        here.read("key").await;
     });
     assert_eq!(here.status().last_error, None);
     here.status().limitations

@@ -5,11 +5,12 @@
 
 use std::convert::Infallible;
 use std::future::Future;
+use std::marker::PhantomData;
 
 use hydracache_runtime::codegen::probes::*;
 use hydracache_runtime::codegen::{
     self, CallSite, Description, Entries, EntryOverrides, EntryRef, ErrorCloner, ErrorProbe, Facts, Fallible,
-    KeyBuf, Lookup, Outlives, Plain, Returned, Submitted, ValueFormat, inventory,
+    KeyBuf, Lookup, Outlives, Plain, Returned, Submitted, inventory,
 };
 use hydracache_runtime::{CacheOptions, HydraCache, Runtime, WriteReceipt};
 use test_tools::source::Row;
@@ -159,7 +160,8 @@ fn entries<R: Returned<Value = Row>>(
     error_cloner: ErrorCloner<R::Error>,
 ) -> Entries<'static, Description<R>> {
     codegen::entries(
-        Description::<R>::new(&SITE, ValueFormat::encodable(), error_cloner)
+        (&&&&&&&PhantomData::<Row>)
+            .__describe::<R>(&SITE, error_cloner)
             .with_value(|row, overrides| finish(codegen::value_as(row), overrides)),
     )
 }

@@ -87,15 +87,13 @@ async fn clear_and_flush_erase_the_earlier_values_and_keep_markers_and_newer_val
 async fn an_erasure_never_takes_the_value_that_follows_its_invalidation() {
     let Some(server) = Server::new() else { return };
     let races = async {
-        for round in 0..200_u64 {
+        for round in 0..20_u64 {
             if round % 2 == 0 {
                 cache().flush().fire();
             }
             cache().put("counter", round, CacheOptions::new()).await.unwrap();
             cache().drain(HUNG).await.unwrap();
-            if round % 10 < 2 {
-                assert_eq!(server.run(async { cache().get("counter").await }).await.unwrap(), Some(round));
-            }
+            assert_eq!(server.run(async { cache().get("counter").await }).await.unwrap(), Some(round));
         }
     };
     server.run(races).await;

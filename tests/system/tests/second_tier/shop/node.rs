@@ -34,7 +34,7 @@ pub(crate) async fn serve(name: &str, log: &str, seed: &str) {
     let node = HydraCluster::builder("shop").node_id(name).listen("127.0.0.1:0").log_file(log);
     let cluster = node.seeds(seed.split_terminator(',')).start().await.expect("the node starts");
     let cache = cluster.member_cache().local(crate::run::cache()).start().await.expect("the node joins");
-    Runtime::builder().cache(cache).install().expect("the settings are valid");
+    Runtime::builder().expect_tag("clerk:{id}").cache(cache).install().expect("the settings are valid");
     println!("{}", cluster.address());
     let is_settled = || {
         let owners = cluster.membership().nodes().owners().filter(|node| !node.loaders().is_empty()).count();
