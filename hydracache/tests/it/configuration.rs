@@ -39,7 +39,7 @@ fn other_twin(id: u32) -> u32 {
 
 fn configured(config: Value) -> RuntimeBuilder {
     let config: HydraCacheConfig = serde_json::from_value(config).unwrap();
-    Runtime::builder().named("side", HydraCache::local().name("side").build()).config(config)
+    Runtime::builder().named("side", HydraCache::local().name("side").standalone().build()).config(config)
 }
 
 fn of_function(name: &str, settings: Value) -> Value {
