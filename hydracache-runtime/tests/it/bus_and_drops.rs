@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex, mpsc};
 use hydracache_runtime::CacheEventKind::{PrefixInvalidated, Removed, TagInvalidated};
 
 use crate::bus_support::{Node, assert_linked, faulty_in_memory, in_memory, two};
-use crate::support::{plain, seconds, soon};
+use crate::support::{seconds, soon};
 
 /// Panics when it is dropped, if it is armed.
 #[derive(Debug)]

@@ -9,7 +9,7 @@ use hydracache_runtime::{CacheInvalidationBus, Error, ErrorKind, Eviction, Hydra
 
 use crate::bus_support::{assert_linked, driven, framed, in_memory, join, two};
 use crate::hooked_bus::{Gated, with_outages};
-use crate::support::{assert_says, cache, plain, soon};
+use crate::support::{assert_says, cache, soon};
 
 over_both_faulty_buses! {
     a_failed_publication_returns_its_position,

@@ -12,7 +12,7 @@ use hydracache_runtime::{
 
 use crate::bus_support::{assert_linked, faulty_framed, faulty_in_memory, framed, in_memory, join, two};
 use crate::hooked_bus::HookedBus;
-use crate::support::{plain, soon};
+use crate::support::soon;
 
 const KEYS: [&str; 4] = ["0", "1", "2", "other"];
 
