@@ -19,6 +19,10 @@ pub(crate) const PROGRAMS: &str = "ui-tests/compatibility";
 /// keeps their directories.
 const COMPLETE: &str = ".unpacked";
 
+/// In [`PROGRAMS`], begins a comment that replaces the next line for the previous release. So a program can
+/// take an upgrade step.
+const AS_BEFORE: &str = "// previous release: ";
+
 /// Fails unless git has the previous release. A shallow clone or a source archive lacks it.
 pub(crate) fn ensure_history() -> anyhow::Result<()> {
     short_id(PREVIOUS).map(drop)
@@ -31,7 +35,7 @@ pub(crate) fn with_todays_programs(commit: &str) -> anyhow::Result<PathBuf> {
     let to = root.join(PROGRAMS);
     fs::copy(from.join("Cargo.toml"), to.join("Cargo.toml"))?;
     for directory in ["src", "tests/workloads"] {
-        copy_files(&from.join(directory), &to.join(directory))?;
+        copy_sources(&from.join(directory), &to.join(directory))?;
     }
     Ok(root)
 }
@@ -77,14 +81,27 @@ fn short_id(commit: &str) -> anyhow::Result<String> {
     })
 }
 
-/// Copies a directory that has only files.
-fn copy_files(from: &Path, to: &Path) -> anyhow::Result<()> {
+/// Copies a directory that has only text files, and undoes their upgrade steps.
+fn copy_sources(from: &Path, to: &Path) -> anyhow::Result<()> {
     fs::create_dir_all(to)?;
     for file in fs::read_dir(from)? {
         let file = file?;
-        fs::copy(file.path(), to.join(file.file_name()))?;
+        fs::write(to.join(file.file_name()), as_before(&fs::read_to_string(file.path())?))?;
     }
     Ok(())
+}
+
+fn as_before(source: &str) -> String {
+    let mut before = String::new();
+    let mut lines = source.split_inclusive('\n');
+    while let Some(line) = lines.next() {
+        let former = line.trim_start().strip_prefix(AS_BEFORE);
+        before.push_str(former.unwrap_or(line));
+        if former.is_some() {
+            lines.next();
+        }
+    }
+    before
 }
 
 fn git() -> Command {
@@ -109,6 +126,11 @@ mod tests {
         let root = unpack("HEAD", parent.path()).unwrap();
         let manifest = fs::read_to_string(root.join("Cargo.toml")).unwrap();
         assert!(manifest.contains(&format!("+{id}\"")), "{manifest}");
+    }
+
+    #[test]
+    fn a_comment_replaces_the_next_line_for_the_previous_release() {
+        assert_eq!(as_before("one\n  // previous release: #[old]\n  #[new]\ntwo\n"), "one\n#[old]\ntwo\n");
     }
 
     #[test]

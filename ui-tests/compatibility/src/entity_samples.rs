@@ -29,7 +29,8 @@ struct Plane {
     source: char,
 }
 
-#[cached(name = "frozen.pilot", skip(source), when = id > 0)]
+// previous release: #[cached(name = "frozen.pilot", skip(source), when = id > 0)]
+#[cached(name = "frozen.pilot", skip(source), when = id > 0, only = [])]
 async fn pilot(source: char, id: u8) -> Pilot {
     Pilot { id, base: 1, source }
 }
@@ -40,12 +41,14 @@ async fn badge(source: char) -> char {
 }
 
 /// It is absent in the samples.
-#[cached(name = "frozen.recruit", skip(source), tags = ["pilot:{id}"])]
+// previous release: #[cached(name = "frozen.recruit", skip(source), tags = ["pilot:{id}"])]
+#[cached(name = "frozen.recruit", skip(source), only = ["pilot:{id}"])]
 async fn recruit(source: char, id: u8) -> Option<Pilot> {
     (source != 'a').then_some(Pilot { id, base: 3, source })
 }
 
-#[cached(name = "frozen.crew", skip(source), tags = ["flight:{flight}"])]
+// previous release: #[cached(name = "frozen.crew", skip(source), tags = ["flight:{flight}"])]
+#[cached(name = "frozen.crew", skip(source), only = ["flight:{flight}"])]
 async fn crew(source: char, flight: u8) -> Vec<Pilot> {
     vec![Pilot { id: 2, base: 2, source }]
 }

@@ -81,6 +81,14 @@ impl Service {
         })
     }
 
+    /// The entry of the query `name`, without the tags of its type. So the write of a row leaves it alone.
+    pub(crate) async fn read_without_tags(&self, name: &str) -> Result<u64> {
+        let file = self.folder.join(name);
+        let view = self.db.cache().typed::<Option<Row>>(self.db.namespace());
+        let load = || async move { read_file(&file).map(|number| Some(Row(number))) };
+        Ok(view.get_or_load(name, hydracache::CacheOptions::new(), load).await?.map_or(0, |row| row.0))
+    }
+
     async fn one_statement(&self) -> Result<u64> {
         let file = self.folder.join(QUERY);
         let query = sqlx::query("select 1").try_map(move |_| Ok(read_file(&file)?));

@@ -188,7 +188,7 @@ pub async fn follow_and_read(pool: &SqlitePool, cache: &HydraCache, number: u64)
     let service = Service::new(cache.clone(), &source);
     let follower = OutboxFollower::new(pool.clone()).apply_to(&service.db).start().await?;
     follower.caught_up().await?;
-    let numbers = [service.read("entity").await?, service.read("namespace").await?];
+    let numbers = [service.read("entity").await?, service.read_without_tags("namespace").await?];
     follower.stop().await;
     fs::remove_dir_all(source)?;
     Ok(numbers)

@@ -197,11 +197,12 @@ impl SecondTier {
 
     /// Whether a record is valid although it lacks the declared marker `name`, whose state is `current`.
     ///
-    /// Usually it is not: a version of the program with other tags has stored it. But before 0.1.14, the tags
-    /// of queries and keys with type arguments had no second form. A record may lack the marker of such a
-    /// form as long as no invalidation has changed that marker.
+    /// Usually it is not: a version of the program with other tags has stored it. But earlier releases have
+    /// added fewer forms to the tags of queries, and to keys with type arguments. A record may lack the
+    /// marker of such a form as long as no invalidation has changed that marker.
     fn may_lack(&self, name: &String, current: Option<Marker>, declared: &[String]) -> bool {
-        let is_second_form = self.names.tag_of(name).is_some_and(Reserved::is_internal)
+        let is_added = |tag: &str| Reserved::is_internal(tag) || Reserved::of(tag) == Some(Reserved::List);
+        let is_second_form = self.names.tag_of(name).is_some_and(is_added)
             || declared.iter().any(|key| self.names.portable(key).as_ref() == Some(name));
         is_second_form && !current.is_some_and(|marker| marker.is_change())
     }

@@ -145,6 +145,25 @@ async fn the_collection_of_another_entity_does_not_stand_for_its_rows() {
     assert!(!db.cache().contains_key("stage:solos").await);
 }
 
+/// Up to 0.1.34, a tag without an id did not count as a collection.
+#[tokio::test]
+async fn a_record_without_the_list_of_its_tag_hits_until_a_row_is_written() {
+    let patience = std::time::Duration::from_mins(1);
+    let tier = hydracache::testing::InMemoryTier::new();
+    let process =
+        || DbCache::new(HydraCache::local().tier(tier.clone()).tier_timeout(patience).build(), "stage");
+    let count = async |db: DbCache| {
+        db.cached().key("count").tag("actors").load(|| ready(Ok::<_, sqlx::Error>(2_u8))).await.unwrap()
+    };
+
+    let earlier = process();
+    let options = CacheOptions::new().tags(["db:stage:actors", "db:%*:actors"]);
+    earlier.cache().typed("stage").put("count", Some(1_u8), options).await.unwrap();
+    assert_eq!(count(process()).await, 1);
+    earlier.invalidate_entity::<Actor>(7).await.unwrap();
+    assert_eq!(count(process()).await, 2);
+}
+
 #[tokio::test]
 async fn a_collection_tag_needs_no_derive() {
     struct Usher;

@@ -120,6 +120,15 @@ fn a_new_collection_ends_the_caller_of_an_empty_list() {
 }
 
 #[test]
+fn removing_only_ends_the_stored_value_of_a_caller_and_adding_it_does_not() {
+    on_both(async |shared| {
+        for (release, source, expected) in [(1, 11, 11), (2, 22, 22), (2, 32, 22), (1, 41, 22)] {
+            assert_eq!(tasks(&shared, release, source, "caller_of_claim"), [expected]);
+        }
+    });
+}
+
+#[test]
 fn a_value_that_the_reader_would_not_store_is_a_miss() {
     on_both(async |shared| {
         assert_eq!(tasks(&shared, 1, 11, "unless none"), [11, 1]);

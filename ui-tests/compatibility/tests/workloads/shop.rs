@@ -121,7 +121,8 @@ style! { derived:
     #[hydracache(entity = "book", collection = "books")]
     struct Item(#[hydracache(id)] u64, Row);
     #[cached(skip(db), tags = ["book:{id}"])] id,
-    #[cached(skip(db), tags = ["shelf:{shelf}"])] shelf,
+    // previous release: #[cached(skip(db), tags = ["shelf:{shelf}"])] shelf,
+    #[cached(skip(db), only = ["shelf:{shelf}"])] shelf,
     #[invalidates(tags = ["book:{change.id}", "shelf:{change.from}", "shelf:{change.to}"])] change
 }
 

@@ -27,6 +27,15 @@ pub(crate) fn teams() -> Vec<Team> {
     Vec::new()
 }
 
+#[derive(Debug, Clone, Serialize, Deserialize, HydraCacheEntity)]
+#[hydracache(entity = "seat")]
+pub(crate) struct Seat(#[hydracache(id)] pub(crate) u64);
+
+#[cached(name = "seats", version = 1, skip(source))]
+pub(crate) fn seats(source: u64) -> Vec<Seat> {
+    vec![Seat(source)]
+}
+
 #[cached(name = "when", version = 1, skip(source), when = id < 9)]
 pub(crate) fn when(id: u8, source: u64) -> u64 {
     source

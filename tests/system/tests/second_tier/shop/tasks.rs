@@ -4,7 +4,7 @@ use hydracache::cached;
 
 use crate::attributes::module::default_tag;
 use crate::attributes::{
-    Answer, dependent, entity, harmless, key, none, swapped, tag, tag_of_value, teams, unless, when,
+    Answer, dependent, entity, harmless, key, none, seats, swapped, tag, tag_of_value, teams, unless, when,
 };
 
 fn call(function: &str, source: u64) -> u64 {
@@ -16,6 +16,7 @@ fn call(function: &str, source: u64) -> u64 {
         "dependent" => dependent(0, source),
         "when" => when(0, source),
         "empty_list" => source + teams().len() as u64,
+        "claim" => seats(source)[0].0,
         "key" => key(0, source),
         "swapped" => swapped(1, 2, source),
         "unless" => unless(0, source),
