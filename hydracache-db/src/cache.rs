@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use hydracache_runtime::db_support::{
     KeyBuf, add_namespace, collection_of_any_row, count_as, functions_with_tags, in_any_namespace,
-    invalidate_exactly, is_key_of_function, publish_too, state_of,
+    instead_of_long, invalidate_exactly, is_key_of_function, publish_too, state_of,
 };
 use hydracache_runtime::{
     CacheEntity, CacheInvalidation, CacheKeyBuilder, CacheResult, CacheValue, CommitList, HydraCache,
@@ -185,7 +185,8 @@ impl DbCache {
 
     /// The tags in the cache that a write invalidates.
     pub(crate) fn tags_of(&self, written: &Written) -> impl Iterator<Item = Tag> {
-        written.in_namespace().map(|tag| self.tag(tag.as_str())).chain(written.of_functions())
+        let all = written.in_namespace().map(|tag| self.tag(tag.as_str())).chain(written.of_functions());
+        all.flat_map(|tag| instead_of_long(tag.as_str()).into_iter().chain([tag]))
     }
 
     #[track_caller]
@@ -223,7 +224,7 @@ impl DbCache {
     /// cache.
     #[track_caller]
     pub fn clear(&self) -> WriteReceipt {
-        let list = CommitList::new();
+        let list = CommitList::announced();
         for what in self.namespace_invalidations() {
             list.add_exactly(self.cache(), &what);
         }
@@ -243,7 +244,7 @@ impl DbCache {
         what: impl FnOnce() -> Vec<CacheInvalidation>,
     ) -> WriteReceipt<T> {
         let Some(publish) = &self.0.publish else { return applied };
-        let list = CommitList::new();
+        let list = CommitList::announced();
         for one in what() {
             list.add_exactly(self.cache(), &one);
         }

@@ -315,7 +315,7 @@ fn a_function_that_invalidates() {
 #[test]
 fn a_function_that_invalidates_at_the_commit_of_its_transaction() {
     let attribute =
-        quote!(get_user(user.id), tags = ["team:{result}"], at = commit(tx), crate = ::hydracache);
+        quote!(get_user(user.id), tags = ["team:{result}"], new_row, at = commit(tx), crate = ::hydracache);
     let item = quote! {
         async fn save_user(tx: &mut Tx, user: &User) -> Result<u32, DbError> {
             tx.write(user).await
@@ -343,6 +343,7 @@ fn a_function_that_invalidates_many_rows() {
             get_user(*id)
         },
         tags = result.tags(),
+        new_row = false,
         crate = ::hydracache
     );
     let item = quote! {

@@ -114,7 +114,7 @@ fn delete(id: u32, outcome: Result<(), Error>) -> Result<(), Error> {
     outcome
 }
 
-#[invalidates(all(user), at = "before", crate = ::hydracache)]
+#[invalidates(all(user), crate = ::hydracache)]
 fn import() -> Option<String> {
     user::peek(1)
 }

@@ -7,11 +7,12 @@ use proc_macro2::{Group, LineColumn, Span, TokenStream, TokenTree};
 use syn::spanned::Spanned;
 use syn::{Attribute, Meta};
 
+use super::new_row;
 use super::places::Places;
 use crate::model::completion::DbCacheTransaction;
 use crate::program::{Program, Targets, tags_in_loops};
 use crate::source::options::{
-    is_at_commit, is_comma, is_loop, is_named, is_unconditional, list_in, options, text_of,
+    is_at_commit, is_comma, is_loop, is_named, is_new_row, is_unconditional, list_in, options, text_of,
 };
 use crate::source::{FunctionId, last_word, strings_in};
 
@@ -57,12 +58,14 @@ pub(super) fn for_write(
     // After a removal, all owned tags are written anew.
     let tags = if gone.is_empty() { missing(tags, function.invalidates_attributes()) } else { tags.clone() };
     let targets = Targets::of(&tags);
+    let new_row = new_row::option(program, write, &tags);
     let mut own: Vec<_> = function.attributes.iter().collect();
     own.retain(|attribute| matches!(&*last_word(attribute.path()), "invalidates" | "cache_put"));
     let stays =
         |attribute: &Attribute| gone.iter().all(|text| text.start != attribute.pound_token.span.start());
     if targets.loops.is_empty()
-        && let Some(plain) = own.iter().find(|own| stays(own) && takes_more_tags(own, &needed))
+        && let Some(plain) =
+            own.iter().find(|own| stays(own) && takes_more_tags(own, &needed, new_row.as_deref()))
     {
         return Insertion::at_end_of(list_of_tags(&options(plain))?, targets.tags);
     }
@@ -70,7 +73,8 @@ pub(super) fn for_write(
     let first = own.first().map(|attribute| attribute.pound_token.span.start());
     let at = first.or_else(|| places.start_of(write)).filter(|_| !tags.is_empty())?;
     let path = places.path_of_attribute(write);
-    Some(Insertion { at, shape: Shape::Attribute { path, options: needed }, targets })
+    let options = new_row.into_iter().chain(needed).collect();
+    Some(Insertion { at, shape: Shape::Attribute { path, options }, targets })
 }
 
 /// It asks the source, because another process may have written tags since this test was built.
@@ -105,16 +109,19 @@ fn at_option(program: &Program, write: FunctionId) -> Option<String> {
     }
 }
 
-/// Another option, such as `when` or `cache`, could keep a new tag from being invalidated.
-fn takes_more_tags(attribute: &Attribute, needed: &[String]) -> bool {
+/// Another option, such as `when` or `cache`, could keep a new tag from being invalidated. `new_row` is what
+/// the new tags need.
+fn takes_more_tags(attribute: &Attribute, needed: &[String], new_row: Option<&str>) -> bool {
     let (tags, others): (Vec<_>, Vec<_>) =
         options(attribute).into_iter().partition(|option| is_named(option, "tags"));
+    let (stated, others): (Vec<_>, Vec<_>) = others.into_iter().partition(|option| is_new_row(option));
     let others: Vec<_> =
         others.iter().filter(|option| !is_loop(option)).map(|option| text_of(option)).collect();
     last_word(attribute.path()) == "invalidates"
         && is_unconditional(attribute)
         && matches!(&tags[..], [only] if list_in(only).is_some())
         && others == needed
+        && new_row.is_none_or(|wanted| stated.iter().any(|option| text_of(option) == wanted))
 }
 
 pub(super) fn list_of_tags(options: &[Vec<TokenTree>]) -> Option<&Group> {

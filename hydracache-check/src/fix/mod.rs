@@ -9,12 +9,14 @@
 //! | `kept.rs` | those of them that something unseen may need |
 //! | `plan.rs` | the tags that each function should have |
 //! | `insertions.rs` | the text to insert for an attribute or a tag |
+//! | `new_row.rs` | whether a tag from the result names a row that did not exist |
 //! | `reads.rs` | the edits of a `#[cached]` attribute |
 //! | `rewrite.rs` | changes the files, unless something else has |
 
 mod insertions;
 mod kept;
 mod mode;
+pub(crate) mod new_row;
 mod owned;
 mod places;
 mod plan;

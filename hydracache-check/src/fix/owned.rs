@@ -9,12 +9,14 @@ use syn::Attribute;
 use syn::spanned::Spanned;
 
 use super::insertions::TextRange;
+use super::new_row::uses_result;
 use crate::model::bindings::{ELEMENT, RESULT};
 use crate::model::completion::DbCacheTransaction;
 use crate::program::{Program, tags_in_loops, tags_in_loops_of_read};
 use crate::source::FunctionId;
 use crate::source::options::{
-    elements, is_at_commit, is_loop, is_named, is_unconditional, list_in, literal_tags, options, text_of,
+    elements, is_at_commit, is_loop, is_named, is_new_row, is_unconditional, list_in, literal_tags, options,
+    text_of,
 };
 
 /// The owned tags of one function.
@@ -65,6 +67,7 @@ impl Owned {
             function.invalidates_attributes().filter(|own| is_unconditional(own) && !has_comment(own))
         {
             let mut all = options(attribute);
+            all.retain(|option| !is_new_row(option));
             if matches!(program.commits.of_db_cache(id), Some(DbCacheTransaction::Argument(_))) {
                 all.retain(|option| !is_at_commit(option));
             }
@@ -87,7 +90,9 @@ impl Owned {
         } else if let [list] = &lists[..]
             && !tags.iter().all(is_owned)
         {
-            // The fix mode also adds its tags to a list of tags by hand.
+            // The fix mode also adds its tags to a list of tags by hand. Without the last one from the
+            // result, its `new_row` would not compile.
+            let is_owned = |tag: &String| is_owned(tag) && !uses_result(tag);
             let list = list_in(list).map(|list| elements(list.stream())).unwrap_or_default();
             self.text.extend(texts_to_remove(&list, |at| tags.get(at).is_some_and(is_owned)));
             tags.retain(is_owned);

@@ -57,6 +57,11 @@ pub(crate) fn is_loop(option: &[TokenTree]) -> bool {
     matches!(option.first(), Some(TokenTree::Ident(word)) if word == "for")
 }
 
+/// With or without a value.
+pub(crate) fn is_new_row(option: &[TokenTree]) -> bool {
+    matches!(option.first(), Some(TokenTree::Ident(word)) if word == "new_row")
+}
+
 /// For an option of a read.
 pub(crate) fn has_tags(option: &[TokenTree]) -> bool {
     is_named(option, "tags") || is_loop(option)

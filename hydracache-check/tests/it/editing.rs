@@ -333,3 +333,27 @@ fn a_result_gives_no_id_if_the_attribute_cannot_see_through_its_alias() {
             .to_owned()
     });
 }
+
+#[test]
+fn only_the_key_of_a_plain_insert_is_a_new_row() {
+    let cases = [
+        ("insert into boats (name) values ('a') returning id", "new_row"),
+        (
+            "insert into boats (name) values ('a') on conflict (name) do update set name = 'b' returning id",
+            "new_row = false",
+        ),
+        ("update boats set name = 'b' where name = 'a' returning id", "new_row = false"),
+    ];
+    assert_cases(&cases, |statement| {
+        let code = format!(
+            r#"fn boat(id: i64) -> Result<Option<String>, Error> {{ query("select name from boats where id = ?").bind(id).fetch_optional(db) }}
+            fn f() -> Result<i64, Error> {{ query_scalar("{statement}").fetch_one(db) }}"#
+        );
+        let schema = "create table boats (id integer primary key, name text unique);";
+        let copy = Checkout::with_boat(&code, &[("migrations/1.sql", schema)]);
+        copy.fix().unwrap_err();
+        let text = copy.linked_text();
+        let options = text.split_once("invalidates(").and_then(|(_, rest)| rest.split_once(")]"));
+        options.and_then(|(all, _)| all.rsplit("], ").next()).unwrap_or_default().to_owned()
+    });
+}

@@ -173,7 +173,7 @@ impl<X: DriverTransaction> DbTransaction<X> {
     ///
     /// The caller then finishes both: call [`CommitList::commit`] after the commit, or
     /// [`CommitList::roll_back`]. The outbox is not written, and rows that were read in the transaction are
-    /// not cached.
+    /// not cached. Until then, the list hides its targets.
     pub fn into_inner(self) -> (X, CommitList) {
         (*self.transaction, self.invalidations.into_list())
     }

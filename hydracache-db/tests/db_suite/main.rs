@@ -34,6 +34,13 @@ async fn the_race_on_mysql_has_no_stale_read() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn on_mysql_no_locked_update_is_lost() {
+    if let Some(suite) = harness::Suite::<harness::on_sqlx::OnSqlx<sqlx::MySql>>::on_mysql().await {
+        behaviours::races::each_holder_of_a_lock_reads_the_update_of_the_one_before(suite).await;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn on_mysql_a_rollback_invalidates_only_if_it_leaves_changes() {
     let start = harness::Suite::<harness::on_sqlx::OnSqlx<sqlx::MySql>>::on_mysql;
     if let (Some(clean), Some(changed)) = (start().await, start().await) {

@@ -64,6 +64,7 @@ macro_rules! db_suite {
                 single_and_bulk_reads_share_entries,
             }
             races {
+                each_holder_of_a_lock_reads_the_update_of_the_one_before,
                 $(#[$race])* no_read_is_older_than_an_acknowledged_commit,
             }
         }

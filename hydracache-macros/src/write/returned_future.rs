@@ -14,7 +14,7 @@ use crate::cached::boxed::output_of_bound;
 use crate::cached::signature::Signature;
 use crate::cached::tokens::return_type::is_plain;
 use crate::cached::tokens::runtime_at;
-use crate::diagnostics::generated;
+use crate::diagnostics::{call_over, generated};
 use crate::parsing::shared_options::Returns;
 use crate::parsing::types::{has_opaque_future, opaque, trait_name};
 use crate::parsing::values::words_of;
@@ -55,7 +55,7 @@ impl Write {
     }
 }
 
-/// The code that invalidates again after the future, or reports that it cannot.
+/// The code that invalidates again after the future, or does not compile if it cannot.
 #[derive(Default)]
 pub(super) struct ReturnedFuture {
     /// Statements directly after the body.
@@ -77,16 +77,21 @@ impl ReturnedFuture {
         if opaque(returned).is_some() {
             return match output_of_plain_future(returned) {
                 Some(output) if !write.needs_result => Self::of_opaque(write, output, span),
-                _ if has_opaque_future(returned) => Self::reported(write, quote!(true), span),
+                _ if has_opaque_future(returned) => {
+                    Self::refused(write, &quote_spanned!(span=> #runtime::ReturnsFuture), signature)
+                }
                 _ => Self::default(),
             };
         }
-        // An alias may hide a future, so only the compiler can tell.
-        let is_future = probed(quote_spanned!(span=> #runtime::future_probe(&__output).__is_future()), span);
+        // An alias may hide a future, so only the compiler can tell. The type is named, because after another
+        // error it is not inferred, and would count as a future.
+        let output = &signature.output;
+        let is_future =
+            probed(quote_spanned!(span=> #runtime::future_probe::<#output>(&__output).__is_future()), span);
         if !write.needs_result && can_be_boxed_again(returned, signature) {
-            Self::of_boxed(write, &is_future, span)
+            Self::of_boxed(write, &is_future, signature)
         } else {
-            Self::reported(write, is_future, span)
+            Self::refused(write, &is_future, signature)
         }
     }
 
@@ -113,27 +118,35 @@ impl ReturnedFuture {
     }
 
     /// For a type that may be a boxed future.
-    fn of_boxed(write: Write, is_future: &TokenStream, span: Span) -> Self {
+    fn of_boxed(write: Write, is_future: &TokenStream, signature: &Signature) -> Self {
+        let span = generated(signature.span());
         let runtime = runtime_at(span);
         let wrapper = probed(quote_spanned!(span=> #runtime::future_probe(&__output).__wrapper()), span);
         let after = after_future(write, &quote_spanned!(span=> __wrapper.wraps()), span);
-        let report =
-            Self::reported(write, quote_spanned!(span=> !__wrapper.wraps() && #is_future), span).begin;
+        let check =
+            Self::refused(write, &quote_spanned!(span=> __wrapper.after_wrapping(#is_future)), signature)
+                .begin;
         let handling = probed_output_handling(write, &quote_spanned!(span=> __wrapper.output()), span);
         Self {
-            begin: quote_spanned!(span=> let __wrapper = #wrapper; #after #report),
+            begin: quote_spanned!(span=> let __wrapper = #wrapper; #after #check),
             repeat: quote_spanned!(span=> .repeated(&mut __after)),
             wrap: quote_spanned!(span=> let __output = __wrapper.around(__after, __output, #handling);),
         }
     }
 
     /// With an explicit `at`, the author has chosen the time of the invalidation.
-    fn reported(write: Write, is_future: TokenStream, span: Span) -> Self {
+    fn refused(write: Write, is_future: &TokenStream, signature: &Signature) -> Self {
         if write.has_explicit_at {
             return Self::default();
         }
-        let runtime = runtime_at(span);
-        Self { begin: quote_spanned!(span=> if #is_future { #runtime::report_future(); }), ..Self::default() }
+        let (span, returned) = (generated(signature.span()), &signature.output);
+        let runtime = runtime_at(signature.output_span());
+        let check = call_over(
+            quote!(#runtime::ends_with_its_body),
+            quote_spanned!(generated(signature.output_span())=> __is_future),
+            returned,
+        );
+        Self { begin: quote_spanned!(span=> let __is_future = #is_future; #check;), ..Self::default() }
     }
 }
 
@@ -235,7 +248,7 @@ fn may_be_generic(word: &str, signature: &Signature) -> bool {
 }
 
 /// The names of all lifetimes in a type. An elided one is `_`.
-fn lifetimes_of(ty: &Type) -> Vec<String> {
+pub(super) fn lifetimes_of(ty: &Type) -> Vec<String> {
     struct Found(Vec<String>);
     impl<'ast> Visit<'ast> for Found {
         fn visit_lifetime(&mut self, lifetime: &'ast Lifetime) {

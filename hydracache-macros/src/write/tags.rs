@@ -1,8 +1,9 @@
 //! The option `tags` of `#[invalidates]`: a list of templates and expressions, or a computed list.
 
-use proc_macro2::TokenStream;
+use proc_macro2::{Span, TokenStream};
 use quote::quote;
 use syn::parse::ParseStream;
+use syn::spanned::Spanned;
 use syn::{Expr, ExprLit, Ident, Lit, LitStr};
 
 use crate::cached::signature::{Argument, Signature};
@@ -20,6 +21,7 @@ pub(crate) enum Tag {
         written: String,
         statements: TokenStream,
         needs_result: bool,
+        span: Span,
     },
     Expr(Expr),
     /// An expression that gives any number of tags.
@@ -43,6 +45,19 @@ impl Tag {
         // A constant tag in a loop over the result is the same for each row.
         let Some((start, _)) = written.split_once('{') else { return Some(written.clone()) };
         if start.is_empty() { None } else { Some(format!("{start}?")) }
+    }
+
+    /// What each tag that it can give begins with. `None` for a constant.
+    pub(super) fn start(&self) -> Option<&str> {
+        let Self::Template { written, .. } = self else { return Some("") };
+        written.split_once('{').map(|(start, _)| start)
+    }
+
+    pub(super) fn span(&self) -> Span {
+        match self {
+            Self::Template { span, .. } => *span,
+            Self::Expr(expr) | Self::List(expr) => expr.span(),
+        }
     }
 
     /// The code of a tag that is no template.
@@ -140,5 +155,10 @@ fn read_template(literal: &LitStr, scope: Scope<'_>, errors: &mut Errors) -> Tag
     signature.arguments.extend(names.map(|name| Argument { name, ty: syn::parse_quote!(()), pattern: None }));
     let written = key::of_template(literal, Arguments::AsTheyAre, &signature, errors);
     let needs_result = written.uses.arguments.last().copied().unwrap_or_default();
-    Tag::Template { statements: written.statements(), written: written.shown, needs_result }
+    Tag::Template {
+        statements: written.statements(),
+        written: written.shown,
+        needs_result,
+        span: literal.span(),
+    }
 }

@@ -16,7 +16,6 @@ pub(crate) enum At {
     /// After errors as well: a write that timed out may have happened.
     #[default]
     Always,
-    Before,
     Commit,
 }
 
@@ -28,7 +27,6 @@ impl At {
         match self {
             Self::AfterOk => "after_ok",
             Self::Always => "always",
-            Self::Before => "before",
             Self::Commit => "commit",
         }
     }
@@ -38,12 +36,17 @@ impl At {
         if input.fork().call(Ident::parse_any).is_ok_and(|word| word == "commit") {
             return read_transaction(input).map(|transaction| (Self::Commit, Some(transaction)));
         }
-        let takes = option.takes("`\"after_ok\"`, `\"always\"`, `\"before\"` or `commit(tx)`");
+        let takes = option.takes("`\"after_ok\"`, `\"always\"` or `commit(tx)`");
         let text: LitStr = read_literal(input, &takes)?;
         if text.value().starts_with(Self::Commit.name()) {
             return Err(syn::Error::new(text.span(), "`commit` is not a string: write `at = commit(tx)`"));
         }
-        let at = [Self::AfterOk, Self::Always, Self::Before].into_iter().find(|at| at.name() == text.value());
+        if text.value() == "before" {
+            let message = "a read during the write would cache the old rows again: remove `at = \"before\"`. A write \
+                           hides its targets while it runs, and invalidates them afterwards";
+            return Err(syn::Error::new(text.span(), message));
+        }
+        let at = [Self::AfterOk, Self::Always].into_iter().find(|at| at.name() == text.value());
         at.map(|at| (at, None)).ok_or_else(|| syn::Error::new(text.span(), takes))
     }
 }

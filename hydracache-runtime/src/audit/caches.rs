@@ -9,7 +9,6 @@ use crate::dependency::Kind;
 use crate::engine::Scope;
 use crate::engine::{Engine, Initiator, Target, Write, Writes};
 use crate::entry::Entry;
-use crate::key::tag::implied;
 use crate::key::without_version;
 use crate::observe::observe;
 use crate::sharing::has_follower;
@@ -96,7 +95,7 @@ fn excuse_suspects(engine: &Engine, scope: Scope, target: &str, by: Initiator<'_
     }
     let mut change = Writes::NONE;
     change.add(&match scope {
-        Scope::Tag => Write::begin(implied::with_forms(target).map(|form| Target::Tag(form.into_owned()))),
+        Scope::Tag => Write::begin(Target::of_tag(target).into_iter()),
         _ => Write::begin([Target::Keys(without_version(target).into())].into_iter()),
     });
     for home in audited_engines() {

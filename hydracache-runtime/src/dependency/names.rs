@@ -42,6 +42,8 @@ pub(crate) enum Written<'a> {
     Rewritten(Key<'a>),
     Prefix(&'a str),
     Tag(&'a str),
+    /// All tags with this start.
+    Tags(&'a str),
     Namespace(&'a str),
     Flush,
 }

@@ -104,7 +104,8 @@ impl RecentChanges {
                 set(Kind::TagPrefix, name_prefix(tag));
                 set(Kind::AnyTag, "");
             }
-            Written::Flush => set(Kind::Flush, ""),
+            // The slots of those tags are not known.
+            Written::Flush | Written::Tags(_) => set(Kind::Flush, ""),
         }
         set(Kind::Anything, "");
     }

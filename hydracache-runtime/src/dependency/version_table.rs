@@ -1,5 +1,6 @@
 //! [`KeyVersionTable`]: the versions of keys and prefixes, which only nested calls need.
 
+use std::any::Any;
 use std::sync::atomic::{AtomicBool, AtomicU64};
 use std::sync::{OnceLock, Weak};
 
@@ -8,7 +9,7 @@ use super::recent_changes::RecentChanges;
 use crate::base::ids::next_id;
 use crate::base::sync::{Arc, Ordering, PlainMutex};
 use crate::base::time::clock::{Clock, Tick};
-use crate::key::tag::{TagTable, TagVersion};
+use crate::key::tag::{TagTable, TagVersion, starts};
 use crate::key::{covers, stored, without_version};
 use crate::lease::{ClusterLease, ReaderLeases};
 
@@ -32,6 +33,9 @@ pub(crate) struct KeyVersionTable {
     pub(super) clock: Arc<dyn Clock>,
     pub(super) lease: Option<Weak<dyn ClusterLease>>,
     pub(super) reader_leases: Arc<ReaderLeases>,
+    /// The running writes of the cache, which also hide what other caches have made of its entries. `dyn
+    /// Any`, because they belong to a higher layer.
+    pub(crate) windows: Arc<dyn Any + Send + Sync>,
     /// Each nested call needs it, so it is not looked up.
     pub(super) flush: Arc<TagVersion>,
     keys: TagTable,
@@ -57,6 +61,7 @@ impl KeyVersionTable {
         clock: Arc<dyn Clock>,
         lease: Option<&Arc<dyn ClusterLease>>,
         reader_leases: Arc<ReaderLeases>,
+        windows: Arc<dyn Any + Send + Sync>,
     ) -> Self {
         let key_prefixes = TagTable::new();
         Self {
@@ -64,6 +69,7 @@ impl KeyVersionTable {
             clock,
             lease: lease.map(Arc::downgrade),
             reader_leases,
+            windows,
             flush: key_prefixes.take(FLUSH),
             keys: TagTable::new(),
             rewritten_keys: TagTable::new(),
@@ -151,6 +157,9 @@ impl KeyVersionTable {
                 }
             }
             Written::Tag(tag) => _ = self.tag_prefixes.bump(name_prefix(tag), number),
+            Written::Tags(start) => {
+                self.tag_prefixes.bump_all(|segment| starts::covers_segment(start, segment), number);
+            }
             // `Validity` has the versions of namespaces and of whole tags.
             Written::Namespace(_) => {}
             Written::Flush => _ = self.key_prefixes.bump(FLUSH, number),

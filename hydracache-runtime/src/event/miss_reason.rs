@@ -23,10 +23,12 @@ pub(crate) enum MissReason {
     NotStored,
     /// The last load failed.
     Error,
+    /// A running write hid the entry.
+    Hidden,
 }
 
 impl MissReason {
-    pub(crate) const ALL: [Self; 8] = [
+    pub(crate) const ALL: [Self; 9] = [
         Self::First,
         Self::Expired,
         Self::Evicted,
@@ -35,6 +37,7 @@ impl MissReason {
         Self::Bypassed,
         Self::NotStored,
         Self::Error,
+        Self::Hidden,
     ];
 
     /// The name in metrics and in JSON.
@@ -48,6 +51,7 @@ impl MissReason {
             Self::Bypassed => "bypassed",
             Self::NotStored => "not_stored",
             Self::Error => "error",
+            Self::Hidden => "hidden",
         }
     }
 
@@ -90,6 +94,6 @@ mod tests {
             assert_eq!(reason as usize, at);
             (0..=at).for_each(|_| misses.add(reason));
         }
-        assert_eq!(misses.counts(), [1, 2, 3, 4, 5, 6, 7, 8]);
+        assert_eq!(misses.counts(), [1, 2, 3, 4, 5, 6, 7, 8, 9]);
     }
 }

@@ -7,6 +7,7 @@ use std::time::SystemTime;
 use smol_str::SmolStr;
 
 use super::durations::Durations;
+use super::hidden_calls::HiddenCalls;
 use super::miss_reason::{MissReason, Misses};
 use crate::base::sync::{Arc, PlainMutex};
 use crate::problem::Problems;
@@ -36,6 +37,8 @@ pub(crate) struct Profile {
     many_queries: PlainMutex<Option<(SmolStr, u32)>>,
     /// Recorded also if nobody observes the cache.
     pub(crate) problems: Problems,
+    /// So are these.
+    pub(crate) hidden_calls: HiddenCalls,
 }
 
 /// A load that failed.

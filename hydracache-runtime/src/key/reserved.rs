@@ -41,6 +41,8 @@ spellings! {
     /// | `Digest` | `%key:SHA256` | an entry of a `memory_only` function in a shared cache, see `secret.rs` | a write of its key in another process |
     /// | `PlainKeys` | `db:%*:%plain:FUNCTION` | no entry: it is a marker of those entries in a second tier | a write of any key of the function in a process where that is not `memory_only` |
     /// | `Put` | `db:%*:%put` | no entry: in a message, it says that the next key is that of a `put` | nothing |
+    /// | `Start` | `%start:user:` | no entry: it stands for all tags that begin with its rest | a write that cannot know its tags |
+    /// | `Pause` | `%pause:t:user:7` | no entry: it keeps a tag (`t:`) or some keys (`k:`) from being stored | a write that may commit later |
     /// | `BeginOfWrite`, `EndOfWrite` | `%write:begin` | no entry | a write that takes several messages, as its first and last tag |
     Members = "db:%*:%members:",
     AnyRow = "db:%*:%row:",
@@ -55,6 +57,8 @@ spellings! {
     Spellings = "%spellings:",
     Zones = "%zones:",
     Digest = "%key:",
+    Start = "%start:",
+    Pause = "%pause:",
     BeginOfWrite = "%write:begin",
     EndOfWrite = "%write:end",
 }
@@ -89,7 +93,10 @@ impl Reserved {
 
     /// Whether a tag only accompanies those of a program. Counters, events and limits ignore it.
     pub(crate) fn is_internal(tag: &str) -> bool {
-        Self::Query.matches(tag) || Self::BeginOfWrite.matches(tag) || Self::EndOfWrite.matches(tag)
+        Self::Query.matches(tag)
+            || Self::Pause.matches(tag)
+            || Self::BeginOfWrite.matches(tag)
+            || Self::EndOfWrite.matches(tag)
     }
 
     /// Whether reports list it among the tags of an entry. Only `List` explains why a query was invalidated.

@@ -112,6 +112,12 @@ impl Memory {
         store.peek(key).or_else(|| self.peek_in_partition(key))
     }
 
+    /// Whether an entry that a look-up has found is known to be still stored, without another look-up.
+    #[inline]
+    pub(crate) fn surely_has(&self, entry: &Entry) -> bool {
+        matches!(self.store, AnyStore::Clock(_)) && !entry.holders.is_removed()
+    }
+
     #[inline]
     fn peek_in_partition(&self, key: KeyRef<'_>) -> Option<Arc<Entry>> {
         self.partitions.of(key.as_key())?.peek(key)

@@ -38,6 +38,7 @@ mod errors;
 mod fence;
 mod fills;
 mod flights;
+mod hiding;
 mod hot_caches;
 mod intents;
 mod nested;

@@ -83,8 +83,17 @@ fn every_bug_has_a_test() {
             | PlantedBug::LateWaiterTakesProvisional => lag::COVERED.contains(&bug),
             // The race of processes in `hydracache/tests/disk` detects it.
             PlantedBug::DiskKeepsRemovedMarkers
+            // The races in `hydracache/tests/running_writes.rs` detect these.
+            | PlantedBug::NothingIsHidden
+            | PlantedBug::WindowKeepsCheckpoint
+            | PlantedBug::CancelledWriteShowsEarly
+            | PlantedBug::OuterValueIsNotHidden
+            | PlantedBug::MissTakesHidden
+            | PlantedBug::WaiterTakesHidden
             // Threads rarely meet in the short windows of these bugs. Models detect them.
             | PlantedBug::MarkedBeforeVersion
+            | PlantedBug::WindowClosesEarly
+            | PlantedBug::ShownAfterRemoval
             | PlantedBug::SilentConcurrentLoad
             | PlantedBug::WaiterFollowsEarlierLoad
             | PlantedBug::SilentEndOfTurn

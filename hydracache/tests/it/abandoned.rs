@@ -174,11 +174,14 @@ async fn tagged_by_value(row: u32) -> u32 {
 #[tokio::test]
 async fn an_unconfirmed_value_does_not_come_from_the_second_tier() {
     let tier = hydracache::testing::InMemoryTier::new();
-    let [here, there] =
-        [tier.clone(), tier].map(|tier| HydraCache::local().tier(tier).tier_timeout(LIMIT).build());
-    let [of_here, of_there] = [&here, &there].map(|cache| runtime_over(cache.clone()));
+    let start = || HydraCache::local().tier(tier.clone()).tier_timeout(LIMIT).build();
+    let here = start();
+    let of_here = runtime_over(here.clone());
     assert_eq!(of_here.scope(by_tag()).now_or_never(), None);
     here.invalidate_key("after the other one").await.unwrap();
+    // A process that starts only now has not heard of the pause.
+    let there = start();
+    let of_there = runtime_over(there.clone());
     of_there.scope(tagged_by_value(1)).await;
     while there.tier_status().unwrap().stores == 0 {
         tokio::task::yield_now().await;

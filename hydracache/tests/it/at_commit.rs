@@ -12,10 +12,17 @@ use hydracache::{cached, cached_impl, invalidates};
 use crate::support::{isolated, isolated_sync};
 
 /// The transaction of a database driver.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 struct Tx {
     list: CommitList,
     statements: u32,
+}
+
+impl Default for Tx {
+    /// As in a `DbCache`, the list hides nothing before the commit. `hiding.rs` tests the other kind.
+    fn default() -> Self {
+        Self { list: CommitList::announced(), statements: 0 }
+    }
 }
 
 impl AtCommit for Tx {
@@ -145,7 +152,7 @@ async fn a_write_that_panicked_or_was_dropped_is_invalidated_at_the_commit() {
     .await;
 }
 
-#[invalidates(get(*result), tags = ["at_commit.row:{result}"], all(total), at = commit(tx))]
+#[invalidates(get(*result), tags = ["at_commit.row:{result}"], all(total), new_row, at = commit(tx))]
 async fn create(tx: &mut Tx, id: u64) -> Result<u64, Refused> {
     let created = tx.run(id)?;
     assert_eq!(tx.list.len(), 3, "keys that do not depend on the result are already in the list");
@@ -167,7 +174,7 @@ async fn keys_that_depend_on_the_result_are_added_after_the_body() {
     .await;
 }
 
-#[invalidates(get(id), get(*result), when = |id| *id != 2, at = commit(tx))]
+#[invalidates(get(id), get(*result), when = |id| *id != 2, new_row, at = commit(tx))]
 async fn touch(tx: &mut Tx, id: u64) -> Result<u64, Refused> {
     assert!(tx.list.is_empty(), "the condition depends on the result");
     let touched = tx.run(id)?;

@@ -42,7 +42,7 @@ fn commit(tx: &CommitList) {
     tx.commit().fire();
 }
 
-#[invalidates(tags = ["berth:{result}"], at = commit(tx))]
+#[invalidates(tags = ["berth:{result}"], new_row, at = commit(tx))]
 fn insert(tx: CommitList, end: fn(&CommitList), outcome: Result<u64, Down>) -> Result<u64, Down> {
     end(&tx);
     outcome
@@ -116,7 +116,7 @@ fn a_list_may_serve_several_transactions() {
 
 #[test]
 fn a_commit_on_another_thread_never_misses_the_targets() {
-    #[invalidates(tags = ["berth:{result}"], at = commit(tx))]
+    #[invalidates(tags = ["berth:{result}"], new_row, at = commit(tx))]
     fn racing(tx: &CommitList, start: &Barrier) -> u64 {
         start.wait();
         7
@@ -139,12 +139,12 @@ fn a_commit_on_another_thread_never_misses_the_targets() {
 
 #[tokio::test]
 async fn the_write_waits_for_other_processes_and_stays_send() {
-    #[invalidates(tags = ["berth:{result}"], at = commit(tx))]
+    #[invalidates(tags = ["berth:{result}"], new_row, at = commit(tx))]
     async fn owns(tx: CommitList) -> Result<u64, Box<dyn Error>> {
         tx.commit().await?;
         Ok(7)
     }
-    #[invalidates(berth(**result), at = commit(tx))]
+    #[invalidates(berth(**result), new_row, at = commit(tx))]
     async fn borrows(tx: &CommitList) -> Box<u64> {
         commit(tx);
         Box::new(7)
@@ -167,7 +167,7 @@ async fn the_write_waits_for_other_processes_and_stays_send() {
 
 #[test]
 fn a_value_that_is_not_send_leaves_the_future_send() {
-    #[invalidates(berth(**result), at = commit(tx))]
+    #[invalidates(berth(**result), new_row, at = commit(tx))]
     async fn shared(tx: CommitList) -> Rc<u64> {
         commit(&tx);
         Rc::new(7)
@@ -178,17 +178,17 @@ fn a_value_that_is_not_send_leaves_the_future_send() {
 
 #[tokio::test]
 async fn an_async_write_never_blocks_while_other_processes_are_slow() {
-    #[invalidates(berth(*result), at = commit(tx))]
+    #[invalidates(berth(*result), new_row, at = commit(tx))]
     async fn borrows(tx: &CommitList) -> u64 {
         commit(tx);
         7
     }
-    #[invalidates(tags = ["berth:{result}"], at = commit(tx))]
+    #[invalidates(tags = ["berth:{result}"], new_row, at = commit(tx))]
     async fn opaque(tx: &CommitList) -> impl std::fmt::Display + use<> {
         commit(tx);
         7
     }
-    #[invalidates(tags = ["berth:{result}"], at = commit(tx))]
+    #[invalidates(tags = ["berth:{result}"], new_row, at = commit(tx))]
     #[invalidates(tags = ["search_results"], when = |result| *result > 7, at = commit(tx))]
     async fn stacked(tx: &CommitList) -> u64 {
         commit(tx);

@@ -115,7 +115,7 @@ fn by_tag(conn: &mut Conn) {
     conn.row += 1;
 }
 
-#[invalidates(stock(*result), at = "after_ok")]
+#[invalidates(stock(*result), new_row = false, at = "after_ok")]
 fn by_result(conn: &mut Conn, log: &mut Vec<u32>) -> u32 {
     log.push(conn.row);
     1
@@ -161,7 +161,7 @@ async fn a_write_in_a_transaction_fails_its_test_also_from_another_thread() {
     drop(tokio::task::spawn_blocking(|| by_tag(&mut open(1))).await);
 }
 
-#[invalidates(tags = ["stock:1"], stock(*result))]
+#[invalidates(tags = ["stock:1"], stock(*result), new_row)]
 fn commits(conn: &mut Conn) -> u32 {
     conn.is_open = true;
     for write in WRITES {

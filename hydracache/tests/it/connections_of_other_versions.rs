@@ -112,10 +112,12 @@ fn reads_after(write: impl FnOnce()) -> [u32; 2] {
         stock(0);
         write();
         let first = stock(1);
-        assert_eq!(stock::peek(), Some(first), "caching goes on");
+        let is_paused = stock::peek().is_none();
         clock.advance(Duration::from_secs(10));
         cache.sweep();
-        [first, stock(3)]
+        let second = stock(3);
+        assert_eq!(is_paused, second == 3, "caching pauses exactly if the write may commit later");
+        [first, second]
     })
 }
 

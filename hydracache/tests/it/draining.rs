@@ -90,9 +90,6 @@ fn write(fails: bool) -> Result<(), ()> {
     if fails { Err(()) } else { Ok(()) }
 }
 
-#[invalidates(plan(1), at = "before")]
-fn write_later() {}
-
 #[cache_put(plan(1))]
 fn replace(fails: bool) -> Result<u32, ()> {
     if fails { Err(()) } else { Ok(2) }
@@ -100,10 +97,9 @@ fn replace(fails: bool) -> Result<u32, ()> {
 
 #[test]
 fn a_blocking_write_returns_after_the_bus_has_accepted_it() {
-    let writes: [fn(); 6] = [
+    let writes: [fn(); 5] = [
         || _ = write(false),
         || _ = write(true),
-        write_later,
         || _ = replace(false),
         || _ = replace(true),
         || _ = plan::invalidate(1).wait_blocking().unwrap(),

@@ -253,7 +253,7 @@ fn an_absence_can_be_put() {
 
 #[test]
 fn a_write_reads_back_the_lists_that_its_row_could_enter() {
-    #[invalidates(tags = ["member:{result}"])]
+    #[invalidates(tags = ["member:{result}"], new_row)]
     fn insert() -> u8 {
         drop((list(0), list(2)));
         7

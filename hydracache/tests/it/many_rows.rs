@@ -31,7 +31,7 @@ fn by_list(ids: Vec<u64>, outcome: Result<(), Down>) -> Result<(), Down> {
 #[invalidates(row(0), for id in ids { row(*id) })]
 fn by_entries(ids: &[u64]) {}
 
-#[invalidates(for (one, other) in pairs { row(*one); tags = ["many_rows:{other}"]; }, at = "before")]
+#[invalidates(for (one, other) in pairs { row(*one); tags = ["many_rows:{other}"]; })]
 fn by_both(pairs: &[(u64, u64)]) {}
 
 #[test]
@@ -44,12 +44,12 @@ fn each_row_is_invalidated_and_no_other() {
     assert_eq!(invalidated_by(|| by_both(&[(1, 2)])), [1, 2]);
 }
 
-#[invalidates(for id in result { row(*id) }, when = |ids| ids.len() > 1)]
+#[invalidates(for id in result { row(*id) }, when = |ids| ids.len() > 1, new_row)]
 fn by_result(outcome: Result<Vec<u64>, Down>) -> Result<Vec<u64>, Down> {
     outcome
 }
 
-#[invalidates(tags = result.iter().map(|id| Tag::entity("many_rows", id)), cache = "side")]
+#[invalidates(tags = result.iter().map(|id| Tag::entity("many_rows", id)), cache = "side", new_row)]
 fn in_other_cache() -> Vec<u64> {
     vec![1]
 }
@@ -61,7 +61,7 @@ fn the_rows_can_come_from_the_result() {
     assert_eq!(invalidated_by(in_other_cache), [0_u64; 0]);
 }
 
-#[invalidates(for id in ids { row(*id) }, tags = result.clone(), at = commit(tx))]
+#[invalidates(for id in ids { row(*id) }, tags = result.clone(), new_row, at = commit(tx))]
 fn in_transaction(tx: &CommitList, ids: &[u64]) -> Vec<String> {
     vec!["many_rows:3".to_owned()]
 }
@@ -92,7 +92,7 @@ fn reading_back(ids: &[u64]) -> [u64; 2] {
     [row(1, 7), row(2, 7)]
 }
 
-#[invalidates(for id in result { row(*id) })]
+#[invalidates(for id in result { row(*id) }, new_row)]
 fn reading_back_early() -> [u64; 1] {
     [row(2, 7)]
 }
@@ -116,7 +116,7 @@ impl Rows {
     }
 
     /// The iterator is not `Send`, and the future is.
-    #[invalidates(for id in result.iter().map(std::rc::Rc::new) { Self::find(**id) })]
+    #[invalidates(for id in result.iter().map(std::rc::Rc::new) { Self::find(**id) }, new_row)]
     async fn save(&self) -> Vec<u64> {
         vec![1]
     }

@@ -331,7 +331,7 @@ async fn names_behave(names: &dyn Names, desk: &Desk, peek: impl Fn(u64) -> Opti
     names.get(7).await.unwrap();
     let mut write = names.rename(7, true);
     assert!(poll!(write.as_mut()).is_pending());
-    assert!(peek(7).is_some());
+    assert_eq!(peek(7), None, "it is hidden");
     drop(write);
     assert_eq!(peek(7), None);
 }

@@ -25,7 +25,7 @@ fn put_first(id: u8, meanwhile: fn()) -> u8 {
 
 #[hydracache::invalidates(tags = ["one_write.row:{id}"])]
 #[tracing::instrument(skip_all)]
-#[invalidates(copy(9), at = "before")]
+#[invalidates(copy(9), at = commit(hydracache::writes::CommitList::new()))]
 #[hydracache::cache_put(row(id))]
 fn put_last(id: u8, meanwhile: fn()) -> u8 {
     meanwhile();

@@ -57,13 +57,13 @@ writes! {
     #[cache_put(row(1))] by_put,
 }
 
-#[invalidates(row(result.0))]
+#[invalidates(row(result.0), new_row = false)]
 fn by_key_of_result(source: &AtomicU64, read: Read) -> (u64, u64) {
     source.fetch_add(1, SeqCst);
     (1, read(source))
 }
 
-#[invalidates(tags = ["back:{result.0}"])]
+#[invalidates(tags = ["back:{result.0}"], new_row = false)]
 fn by_tag_of_result(source: &AtomicU64, read: Read) -> (u64, u64) {
     source.fetch_add(1, SeqCst);
     (1, read(source))
@@ -113,7 +113,7 @@ async fn a_manual_load_reads_back_and_stores_nothing() {
     let read = |now: u8| cache.get_or_load_with("key", options, move || async move { Ok::<_, &str>(now) });
     read(0).await.unwrap();
     let inside = in_write(async { (read(1).await.unwrap(), cache.peek::<u8>("key").unwrap()) });
-    assert_eq!(inside.await, (1, Some(0)));
+    assert_eq!(inside.await, (1, None));
 }
 
 #[cached(skip(source, gate), tags = |row| ["back:{row.0}"])]
@@ -230,7 +230,7 @@ impl Repository {
         (id, self.0.load(SeqCst))
     }
 
-    #[invalidates(Self::version(result.0))]
+    #[invalidates(Self::version(result.0), new_row = false)]
     async fn save(&self) -> (u64, u64) {
         self.0.fetch_add(1, SeqCst);
         self.find(1).await

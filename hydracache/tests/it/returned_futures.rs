@@ -1,7 +1,6 @@
 //! A write is not `async`, but returns a future.
 
 use std::future::{Ready, pending, ready};
-use std::marker::PhantomData;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::rc::Rc;
 use std::sync::Arc;
@@ -50,13 +49,8 @@ async fn update(end: End) -> Result<u64, Down> {
 /// Whether the entry stays cached if another caller loads it between the call and the end of the future.
 fn survives(write: impl Future) -> bool {
     heat(1);
-    assert!(is_cached(1));
     _ = catch_unwind(AssertUnwindSafe(|| write.now_or_never()));
     is_cached(1)
-}
-
-fn is_reported() -> bool {
-    Runtime::current().problems().iter().any(|problem| problem.contains("returns a future"))
 }
 
 type Outcome = Result<u64, Down>;
@@ -114,7 +108,6 @@ fn each_end_of_the_future_invalidates_as_that_of_an_async_write() {
             clock.advance(Duration::from_secs(10));
             runtime.default_cache().sweep();
             assert_eq!(is_cached(1), end == End::Value, "write {at} is in doubt after the {end:?}");
-            assert!(!is_reported());
         }
     }
 }
@@ -133,16 +126,11 @@ fn the_options_hold_for_the_future() {
     fn dry_run(is_real: bool) -> impl Future<Output = Outcome> {
         update(End::Value)
     }
-    #[invalidates(heat(1), at = "before")]
-    fn before() -> impl Future<Output = Outcome> {
-        update(End::Value)
-    }
 
     isolated_sync(|| {
         assert!(survives(after_ok(End::Error)) && !survives(after_ok(End::Value)));
         assert!(!survives(plain(End::Error)));
         assert!(survives(dry_run(false)) && !survives(dry_run(true)));
-        assert!(survives(before()));
     });
 }
 
@@ -160,7 +148,10 @@ fn the_body_runs_and_invalidates_at_once_and_a_future_that_never_runs_does_not_p
         let confirmation = at_once(&row);
         assert_eq!((row.load(SeqCst), is_cached(1)), (2, false));
         heat(1);
+        assert!(!is_cached(1), "the body may have started a write that the future only waits for");
         drop(confirmation);
+        assert!(!is_cached(1));
+        heat(1);
         assert!(is_cached(1));
     });
 }
@@ -279,63 +270,7 @@ async fn several_attributes_are_one_write_after_the_future() {
 }
 
 #[test]
-fn a_future_that_cannot_be_wrapped_is_reported() {
-    #[invalidates(heat(1))]
-    fn cloneable() -> impl Future<Output = ()> + Clone {
-        ready(())
-    }
-    #[invalidates(heat(1))]
-    fn named() -> Ready<()> {
-        ready(())
-    }
-    #[invalidates(heat(1))]
-    fn checked() -> Result<impl Future<Output = ()>, Down> {
-        Ok(ready(()))
-    }
-    #[invalidates(heat(1))]
-    fn optional() -> Option<BoxFuture<'static, ()>> {
-        None
-    }
-    #[invalidates(heat(1))]
-    fn several() -> Vec<BoxFuture<'static, ()>> {
-        Vec::new()
-    }
-    #[invalidates(heat(1))]
-    fn may_not_outlive<Row>(work: BoxFuture<'_, Row>) -> BoxFuture<'_, Row> {
-        work
-    }
-    #[cache_put(heat(1) = 9)]
-    fn named_put() -> Ready<()> {
-        ready(())
-    }
-    struct Store<Row>(PhantomData<Row>);
-    impl<Row> Store<Row> {
-        #[invalidates(heat(1))]
-        fn save(work: BoxFuture<'_, Row>) -> BoxFuture<'_, Row> {
-            work
-        }
-    }
-
-    let writes: [fn(); 8] = [
-        || drop(several()),
-        || drop(cloneable()),
-        || drop(named()),
-        || drop(checked()),
-        || drop(optional()),
-        || drop(may_not_outlive(ready(()).boxed())),
-        || drop(named_put()),
-        || drop(Store::save(ready(()).boxed())),
-    ];
-    for (at, write) in writes.into_iter().enumerate() {
-        isolated_sync(|| {
-            write();
-            assert!(is_reported(), "write {at}");
-        });
-    }
-}
-
-#[test]
-fn an_explicit_time_and_an_ordinary_value_are_not_reported() {
+fn an_explicit_time_and_an_ordinary_value_compile() {
     #[invalidates(heat(1), at = "always")]
     fn has_written() -> Ready<()> {
         ready(())
@@ -356,7 +291,6 @@ fn an_explicit_time_and_an_ordinary_value_are_not_reported() {
     isolated_sync(|| {
         heat(1);
         drop((has_written(), listed(&CommitList::new()), duration(), text()));
-        assert!(!is_reported());
         assert_eq!(heat::peek(1), Some(9));
     });
 }

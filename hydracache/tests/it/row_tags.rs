@@ -170,7 +170,7 @@ fn with_casts(id: &u64) -> (Id, Vec<Option<u32>>) {
 #[invalidates(tags = ["a:{id as i64}"])]
 fn write_id(id: &u64) {}
 
-#[invalidates(tags = ["b:{result.0 as u8}"])]
+#[invalidates(tags = ["b:{result.0 as u8}"], new_row)]
 fn write_result() -> Id {
     Id(0x1fe)
 }
@@ -322,7 +322,7 @@ fn edit(id: u64, source: &Source) -> u64 {
     source.bump()
 }
 
-#[invalidates(tags = ["comments.id:{result}"])]
+#[invalidates(tags = ["comments.id:{result}"], new_row)]
 async fn edit_newest(source: &Source, end: impl Future<Output = Result<u64, Down>>) -> Result<u64, Down> {
     source.bump();
     end.await

@@ -68,7 +68,7 @@ async fn a_spawned_task_has_the_caches_of_its_caller() {
     }
 }
 
-#[invalidates(tags = ["spawned"])]
+#[invalidates(tags = ["spawned"], at = "always")]
 fn start_job(begin: oneshot::Receiver<()>) -> JoinHandle<u64> {
     spawn_blocking(|| {
         begin.blocking_recv().unwrap();

@@ -36,7 +36,7 @@ async fn save(outcome: Saved) -> Saved {
     outcome
 }
 
-#[invalidates(tags = ["fare:{result}"], at = "after_ok")]
+#[invalidates(tags = ["fare:{result}"], new_row, at = "after_ok")]
 #[invalidates(fare(1), when = |fare| *fare > 0, unconfirmed = "fail")]
 async fn save_if_changed(outcome: Saved) -> Saved {
     outcome

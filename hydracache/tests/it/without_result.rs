@@ -71,17 +71,17 @@ fn run(write: impl Future) {
     _ = catch_unwind(AssertUnwindSafe(|| write.now_or_never()));
 }
 
-#[invalidates(tags = ["rower:{result.id}"])]
+#[invalidates(tags = ["rower:{result.id}"], new_row)]
 async fn usual(end: End) -> Result<Rower, Down> {
     insert(end).await
 }
 
-#[invalidates(for row in result.iter() { tags = ["rower:{row.id}"] })]
+#[invalidates(for row in result.iter() { tags = ["rower:{row.id}"] }, new_row)]
 async fn optional(end: End) -> Result<Option<Rower>, Down> {
     insert(end).await.map(Some)
 }
 
-#[invalidates(tags = ["rower:{result.id}"])]
+#[invalidates(tags = ["rower:{result.id}"], new_row)]
 #[invalidates(crew(2))]
 async fn stacked(end: End) -> Result<Rower, Down> {
     insert(end).await
@@ -111,7 +111,7 @@ fn lists_counts_and_absences_are_invalidated_now_and_after_the_timeout() {
 
 #[test]
 fn with_after_ok_an_error_means_that_nothing_was_written() {
-    #[invalidates(tags = ["rower:{result.id}"], at = "after_ok")]
+    #[invalidates(tags = ["rower:{result.id}"], new_row, at = "after_ok")]
     async fn after_ok(end: End) -> Result<Rower, Down> {
         insert(end).await
     }
@@ -127,7 +127,7 @@ fn with_after_ok_an_error_means_that_nothing_was_written() {
 
 #[test]
 fn a_result_without_a_row_invalidates_nothing() {
-    #[invalidates(for row in result.iter() { tags = ["rower:{row.id}"] })]
+    #[invalidates(for row in result.iter() { tags = ["rower:{row.id}"] }, new_row)]
     fn insert_or_ignore(id: Option<u64>) -> Option<Rower> {
         id.map(|id| Rower { id })
     }
@@ -143,7 +143,7 @@ fn a_result_without_a_row_invalidates_nothing() {
 
 #[test]
 fn a_constant_tag_in_a_loop_needs_no_result() {
-    #[invalidates(for row in result { tags = ["rower:{row.id}", "rowers_of:1"] })]
+    #[invalidates(for row in result { tags = ["rower:{row.id}", "rowers_of:1"] }, new_row)]
     fn insert_crew() -> Result<Vec<Rower>, Down> {
         Err(Down)
     }
@@ -156,7 +156,7 @@ fn a_constant_tag_in_a_loop_needs_no_result() {
 
 #[test]
 fn in_a_transaction_the_commit_invalidates() {
-    #[invalidates(tags = ["rower:{result.id}"], at = commit(tx))]
+    #[invalidates(tags = ["rower:{result.id}"], new_row, at = commit(tx))]
     async fn in_transaction(tx: &CommitList, end: End) -> Result<Rower, Down> {
         insert(end).await
     }
@@ -166,7 +166,10 @@ fn in_a_transaction_the_commit_invalidates() {
             fill();
             let tx = CommitList::new();
             run(in_transaction(&tx, end));
+            assert_eq!(cached(), [false; 3], "hidden after the {end:?}");
+            tx.roll_back();
             assert_eq!(cached(), [true; 3], "{end:?}");
+            run(in_transaction(&tx, end));
             tx.commit().fire();
             assert_eq!(cached(), [false; 3], "{end:?}");
         });
@@ -181,7 +184,7 @@ async fn a_refused_insert_in_an_open_transaction_fails_no_test() {
             true
         }
     }
-    #[invalidates(tags = ["rower:{result.id}"])]
+    #[invalidates(tags = ["rower:{result.id}"], new_row)]
     fn refused(conn: &mut OpenConnection) -> Result<Rower, Down> {
         conn.0 += 1;
         Err(Down)
@@ -194,15 +197,15 @@ async fn a_refused_insert_in_an_open_transaction_fails_no_test() {
 
 #[test]
 fn the_cache_may_come_from_the_result_from_a_row_or_from_behind_a_lock() {
-    #[invalidates(tags = ["rower:{result.0}"], cache = &result.1)]
+    #[invalidates(tags = ["rower:{result.0}"], cache = &result.1, new_row)]
     fn of_result(cache: HydraCache) -> (u64, HydraCache) {
         (2, cache)
     }
-    #[invalidates(for (id, of_row) in result { tags = ["rower:{id}"] }, cache = of_row)]
+    #[invalidates(for (id, of_row) in result { tags = ["rower:{id}"] }, cache = of_row, new_row)]
     fn of_rows(cache: HydraCache) -> Vec<(u64, HydraCache)> {
         vec![(2, cache)]
     }
-    #[invalidates(tags = ["rowers_of:2", "rower:{result.id}"], cache = &*cache.try_lock().unwrap())]
+    #[invalidates(tags = ["rowers_of:2", "rower:{result.id}"], cache = &*cache.try_lock().unwrap(), new_row)]
     fn locked(cache: &Mutex<HydraCache>) -> Result<Rower, Down> {
         Err(Down)
     }

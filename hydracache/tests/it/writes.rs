@@ -58,7 +58,7 @@ async fn save(table: &Table, user: &User) -> Result<(), Refused> {
     Ok(())
 }
 
-#[invalidates(get(result.id), tags = ["names"])]
+#[invalidates(get(result.id), tags = ["names"], new_row)]
 async fn create(table: &Table, name: String) -> Result<User, Refused> {
     let user = user(table.rows.lock().unwrap().len() as u64 + 1, &name);
     table.write(&user).map(|()| user)
@@ -142,11 +142,6 @@ async fn always(table: &Table, id: u64) -> Result<(), Refused> {
     Err(Refused)
 }
 
-#[invalidates(get(id), at = "before")]
-async fn before(id: u64) -> bool {
-    get::peek(id).is_none()
-}
-
 #[tokio::test]
 async fn when_and_at_control_the_condition_and_the_time_of_the_invalidation() {
     isolated(async {
@@ -160,8 +155,6 @@ async fn when_and_at_control_the_condition_and_the_time_of_the_invalidation() {
         get(&table, 1).await;
         assert_eq!(always(&table, 1).await, Err(Refused));
         assert!(get::peek(1).is_none());
-        get(&table, 1).await;
-        assert!(before(1).await, "the entry was invalidated before the body ran");
     })
     .await;
 }

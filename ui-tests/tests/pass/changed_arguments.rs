@@ -15,7 +15,7 @@ fn leaflet(id: u64) -> u64 {
 }
 
 impl Leaflet {
-    #[invalidates(tags = ["leaflet:{result}"])]
+    #[invalidates(tags = ["leaflet:{result}"], new_row)]
     fn insert(&mut self) -> u64 {
         self.id = 7;
         self.id

@@ -23,18 +23,13 @@ async fn refreshing(name: &str) -> Result<u64, Box<dyn Error>> {
     source(name.len() as u64).await
 }
 
-#[invalidates(read(*result), at = "after_ok")]
+#[invalidates(read(*result), new_row, at = "after_ok")]
 async fn after_ok(id: u64) -> Outcome {
     source(id).await
 }
 
 #[invalidates(read(id), when = |id| *id > 1)]
 async fn when(id: u64) -> Result<u64, Box<dyn Error>> {
-    source(id).await
-}
-
-#[invalidates(read(id), at = "before")]
-async fn before(id: u64) -> Outcome {
     source(id).await
 }
 
@@ -50,5 +45,4 @@ async fn runs() {
     assert!(is_send(after_ok(0)).await.is_err() && is_send(when(1)).await.is_ok());
     assert_eq!(read::peek(1), Some(1));
     assert_eq!((is_send(after_ok(1)).await.unwrap(), read::peek(1)), (1, None));
-    assert_eq!(is_send(before(1)).await.unwrap(), 1);
 }

@@ -11,7 +11,7 @@ fn length(kind: String) -> usize {
     kind.len()
 }
 
-#[invalidates(tags = [format!("kind:{result}")])]
+#[invalidates(tags = [format!("kind:{result}")], new_row = false)]
 fn save() -> String {
     "a".to_owned()
 }

@@ -14,7 +14,7 @@ fn plain(id: u64) -> Cached<Option<u64>> {
     Cached::from((id > 0).then_some(id))
 }
 
-#[invalidates(name(result.len() as u64))]
+#[invalidates(name(result.len() as u64), new_row = false)]
 async fn write() -> Result<Cached<String>, io::Error> {
     Ok("7".to_owned().into())
 }

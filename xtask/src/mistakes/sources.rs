@@ -53,6 +53,14 @@ pub(super) fn is_rust(path: &Path) -> bool {
     path.extension().is_some_and(|extension| extension == "rs")
 }
 
+/// An option that invalidates before the body: its transaction commits as soon as it has the targets.
+const BEFORE_THE_BODY: &str = "at = commit({ \
+    use hydracache::writes::{AtCommit, CommitList}; \
+    struct Early(CommitList); \
+    impl AtCommit for Early { fn commit_list(&self) -> &CommitList { &self.0 } } \
+    impl Drop for Early { fn drop(&mut self) { self.0.commit().fire(); } } \
+    Early(CommitList::new()) })";
+
 /// A fault that is planted in the written attributes.
 #[derive(Debug)]
 pub(super) enum Fault {
@@ -77,7 +85,10 @@ impl Fault {
             Self::TooEarly(function) => {
                 let attribute = take_attribute(&mut files, function)?;
                 let (text, start) = line_of(&mut files, function)?;
-                text.insert_str(start, &format!("{}\n", attribute.replacen('(', "(at = \"before\", ", 1)));
+                text.insert_str(
+                    start,
+                    &format!("{}\n", attribute.replacen('(', &format!("({BEFORE_THE_BODY}, "), 1)),
+                );
             }
         }
         Ok(files)
@@ -124,7 +135,10 @@ mod tests {
         let missing = Fault::MissingTag("a").plant(&written).unwrap();
         assert_eq!(missing, file("#[invalidates(tags = [\"y\"])]\nfn a() {}\nfn b() {}\n"));
         let early = Fault::TooEarly("a").plant(&missing).unwrap();
-        assert_eq!(early, file("#[invalidates(at = \"before\", tags = [\"y\"])]\nfn a() {}\nfn b() {}\n"));
+        assert_eq!(
+            early,
+            file(&format!("#[invalidates({BEFORE_THE_BODY}, tags = [\"y\"])]\nfn a() {{}}\nfn b() {{}}\n"))
+        );
         Fault::MissingTag("b").plant(&written).unwrap_err();
     }
 }

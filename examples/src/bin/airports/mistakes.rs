@@ -111,12 +111,6 @@ async fn only_the_old_code(case: &Case) {
     case.change_code().await;
 }
 
-#[invalidates(tags = ["airport:{case.icao()}"], at = "before")]
-async fn too_early(case: &Case) {
-    read_airport(case).await;
-    case.rename().await;
-}
-
 #[cache_put(name(case.icao()))]
 async fn with_wrong_value(case: &Case) -> String {
     case.rename().await;
@@ -174,7 +168,6 @@ async fn write(mistake: &str, case: &Case) {
         "a cascade in the database" => only_the_airport(case, DELETE, &[]).await,
         "a field that the key lacks" => {}
         "an invalidation before the commit" => before_commit(case).await,
-        "`at = \"before\"`, and a read during the write" => too_early(case).await,
         "a `cache_put` of another value" => drop(with_wrong_value(case).await),
         "only the order of a list changes" => {
             only_the_airport(case, "UPDATE gates SET place = -place WHERE icao = ?1", &[]).await;

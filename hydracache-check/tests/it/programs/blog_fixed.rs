@@ -75,7 +75,7 @@ impl Stars {
     }
 }
 
-#[hydracache::invalidates(tags = ["articles.id:{result}"])]
+#[hydracache::invalidates(tags = ["articles.id:{result}"], new_row)]
 pub(crate) fn publish(title: &str) -> Result<i64, ()> {
     query_scalar("insert into articles (title) values (?) returning id").bind(title).fetch_one()
 }

@@ -24,7 +24,7 @@ fn refills(pen: i64) -> Result<(i64, i64), ()> {
     query("select count(*), sum(ink) from refills where pen = ?").bind(pen).fetch_one()
 }
 
-#[invalidates(tags = ["refills.pen:{result}"])]
+#[invalidates(tags = ["refills.pen:{result}"], new_row = false)]
 fn sell(number: i64) -> Result<i64, ()> {
     let pen = number + 1;
     query("insert into refills (pen) values (?)").bind(pen).execute();

@@ -20,10 +20,11 @@ pub(crate) async fn only_the_commit_invalidates<A: Adapter>(suite: Suite<A>) {
     let rows = suite.adapter.rows_read();
     if A::READS_IN_TRANSACTIONS {
         let (reader, of, users) = (suite.adapter.clone(), suite.query(1), suite.users.clone());
-        // A concurrent read hits the cache while the transaction is open.
+        // A concurrent read hits the cache while the transaction is open, unless any statement may commit.
+        let hits = !matches!(A::KIND, Kind::MariaDb);
         let meanwhile = async move {
             assert_eq!(reader.one(of, &by_id(1)).await.unwrap().name, "Ada");
-            assert!(users.cache().contains_key("db:user:1").await);
+            assert_eq!(users.cache().contains_key("db:user:1").await, hits);
         };
         let inside = ReadInTransaction::of(2).meanwhile(meanwhile);
         suite
@@ -31,7 +32,7 @@ pub(crate) async fn only_the_commit_invalidates<A: Adapter>(suite: Suite<A>) {
             .read_in_transaction(&suite.users, inside.after(Write::rename(1, "Augusta")))
             .await
             .unwrap();
-        assert_eq!(suite.adapter.rows_read(), rows + 1, "the concurrent read was a hit");
+        assert_eq!(suite.adapter.rows_read(), rows + if hits { 1 } else { 2 });
     } else {
         suite.transact(Write::rename(1, "Augusta"), End::Commit).await.unwrap();
     }

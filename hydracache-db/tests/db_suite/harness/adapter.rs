@@ -66,6 +66,17 @@ pub(crate) trait Adapter: Clone + Send + Sync + 'static {
     /// Runs a tracked transaction.
     fn transact(&self, db: &DbCache, write: Write, end: End) -> impl Future<Output = Result<()>> + Send;
 
+    /// Runs a tracked transaction that holds the locks of `write` during `meanwhile`, and then commits.
+    fn transact_around(
+        &self,
+        db: &DbCache,
+        write: Write,
+        meanwhile: Meanwhile,
+    ) -> impl Future<Output = Result<()>> + Send {
+        let inside = ReadInTransaction::of(2).after(write).meanwhile(meanwhile);
+        async { self.read_in_transaction(db, inside).await.map(drop) }
+    }
+
     /// Runs a tracked transaction that reads `DbCache::for_entity::<User>`, and returns the row.
     fn read_in_transaction(
         &self,

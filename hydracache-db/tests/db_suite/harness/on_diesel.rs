@@ -12,7 +12,7 @@ use hydracache_db::{DbCache, DbQuery, Result};
 use tokio::runtime::Handle;
 use tokio::task::spawn_blocking;
 
-use super::adapter::{Adapter, BoxError, End, Write};
+use super::adapter::{Adapter, BoxError, End, Meanwhile, Write};
 use super::database::Kind;
 use super::diesel_end::Ended;
 use super::diesel_user::Rows;
@@ -105,6 +105,24 @@ macro_rules! adapter {
                 let (pool, sql) = (self.pool.clone(), self.rows.counted(&sql));
                 let load = move || Ok(diesel::sql_query(sql).load(&mut pool.get()?)?);
                 async move { spawn_blocking(load).await? }
+            }
+
+            async fn transact_around(&self, db: &DbCache, write: Write, meanwhile: Meanwhile) -> Result<()> {
+                let (pool, db) = (self.pool.clone(), db.clone());
+                let transact = move || {
+                    db.transaction(&mut *pool.get().unwrap(), |connection, invalidations| {
+                        connection.batch_execute(&write.statements.join(";")).unwrap();
+                        for id in write.users {
+                            invalidations.invalidates_entity::<User>(id);
+                        }
+                        Handle::current().block_on(meanwhile);
+                        Ok(())
+                    })
+                };
+                match spawn_blocking(transact).await.unwrap() {
+                    Err(Ended::Failed(error)) => Err(error),
+                    Ok(()) | Err(Ended::RolledBack) => Ok(()),
+                }
             }
 
             async fn transact(&self, db: &DbCache, write: Write, end: End) -> Result<()> {

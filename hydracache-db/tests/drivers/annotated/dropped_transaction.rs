@@ -73,7 +73,7 @@ async fn it_does_not_pause_caching_even_for_several_writes_in_a_row() {
 
 #[hydracache::test]
 async fn a_write_with_a_target_of_the_result_waits_after_an_error() {
-    #[invalidates(stock(), tags = ["order:{result}"])]
+    #[invalidates(stock(), tags = ["order:{result}"], new_row)]
     async fn fail(conn: &mut SqliteConnection, gate: &Gate) -> Result<u32, String> {
         gate.drop_transaction(conn).await;
         Err("sold out".to_owned())
@@ -192,13 +192,13 @@ async fn a_caller_that_gives_up_after_the_body_loses_no_target_of_the_result() {
         id
     }
 
-    #[invalidates(shelf(*result))]
+    #[invalidates(shelf(*result), new_row)]
     async fn alone(conn: &mut SqliteConnection, finished: &Notify) -> u32 {
         body(conn, finished, 1).await
     }
 
     #[invalidates(stock())]
-    #[invalidates(shelf(*result))]
+    #[invalidates(shelf(*result), new_row)]
     async fn stacked(conn: &mut SqliteConnection, finished: &Notify) -> u32 {
         body(conn, finished, 2).await
     }

@@ -66,13 +66,13 @@ impl Processes {
     }
 }
 
-#[invalidates(tags = ["mooring:{result}"], at = commit(tx))]
+#[invalidates(tags = ["mooring:{result}"], new_row, at = commit(tx))]
 async fn commits<X: DriverTransaction>(tx: DbTransaction<X>, outcome: Result<u32, ()>) -> Result<u32, ()> {
     tx.commit().await.unwrap();
     outcome
 }
 
-#[invalidates(tags = ["mooring:{result}"], at = commit(tx))]
+#[invalidates(tags = ["mooring:{result}"], new_row, at = commit(tx))]
 async fn rolls_back<X: DriverTransaction>(tx: DbTransaction<X>) -> u32 {
     tx.rollback().await.unwrap();
     7
@@ -83,7 +83,7 @@ async fn commits_with_condition<X: DriverTransaction>(tx: DbTransaction<X>) -> b
     tx.commit().await.is_ok()
 }
 
-#[invalidates(tags = ["mooring:{result}"], at = commit(tx))]
+#[invalidates(tags = ["mooring:{result}"], new_row, at = commit(tx))]
 fn fails(tx: &impl hydracache::writes::AtCommit) -> Result<u32, ()> {
     Err(())
 }
@@ -109,7 +109,7 @@ async fn a_method_that_commits_does_not_block_another_write_of_its_task() {
     struct UnitOfWork(Option<DbTransaction<sqlx::Transaction<'static, sqlx::Sqlite>>>);
 
     impl UnitOfWork {
-        #[invalidates(tags = ["mooring:{result}"], at = commit(self.0.as_ref().unwrap()))]
+        #[invalidates(tags = ["mooring:{result}"], new_row, at = commit(self.0.as_ref().unwrap()))]
         async fn insert(&mut self, id: u32) -> u32 {
             self.0.take().unwrap().commit().await.unwrap();
             id
@@ -155,7 +155,7 @@ async fn the_audit_does_not_blame_a_value_between_the_commit_and_the_result() {
     async fn buoys(pool: &SqlitePool) -> i64 {
         sqlx::query_scalar("select count(*) from buoys").fetch_one(pool).await.unwrap()
     }
-    #[invalidates(tags = ["buoy:{result}"], at = commit(tx))]
+    #[invalidates(tags = ["buoy:{result}"], new_row, at = commit(tx))]
     async fn insert(mut tx: DbTransaction<sqlx::Transaction<'_, sqlx::Sqlite>>) -> i64 {
         let id = tx.execute("insert into buoys default values").await.unwrap().last_insert_rowid();
         tx.commit().await.unwrap();

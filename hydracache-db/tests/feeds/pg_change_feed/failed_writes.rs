@@ -5,7 +5,7 @@ use sqlx::PgPool;
 
 use crate::pg_change_feed::{Service, run, runtime_of};
 
-#[invalidates(tags = ["user:{result}"])]
+#[invalidates(tags = ["user:{result}"], new_row)]
 async fn insert(pool: &PgPool) -> Result<i64, &'static str> {
     run(pool, "insert into users values (4, 'Radia')").await;
     Err("the mail server is down")

@@ -122,4 +122,20 @@ crate::__planted_bugs! {
     SilentEndOfTurn,
     /// No waiter is woken to replace a cancelled load.
     HeirIsNotWoken,
+    /// A running write hides nothing.
+    NothingIsHidden,
+    /// An entry that was verified before a write began stays a hit.
+    WindowKeepsCheckpoint,
+    /// A write stops to hide its targets before it has invalidated them.
+    WindowClosesEarly,
+    /// Only a write that fails or is cancelled does so.
+    CancelledWriteShowsEarly,
+    /// A value that was made of a hidden one is not hidden.
+    OuterValueIsNotHidden,
+    /// A call that has missed takes the hidden entry when it looks again.
+    MissTakesHidden,
+    /// A waiter takes the hidden value of a load that began before it.
+    WaiterTakesHidden,
+    /// A read returns an entry that a write has removed between the look-up and the check of the windows.
+    ShownAfterRemoval,
 }

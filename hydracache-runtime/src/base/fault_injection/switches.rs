@@ -19,13 +19,13 @@ macro_rules! __planted_bugs {
         #[allow(unreachable_pub, reason = "only the simulator of the cluster asks from outside")]
         pub fn planted(bug: PlantedBug) -> bool {
             cfg!(feature = "planted-bugs")
-                && switches(|on| on.load(::std::sync::atomic::Ordering::Relaxed)) & 1 << bug as u64 != 0
+                && switches(bug, |on, bit| on.load(::std::sync::atomic::Ordering::Relaxed) & bit) != 0
         }
 
         #[doc = concat!("Switches `bug` on for this ", stringify!($scope), " until the guard is dropped.")]
         #[cfg(feature = "planted-bugs")]
         pub fn plant(bug: PlantedBug) -> Planted {
-            switches(|on| on.fetch_or(1 << bug as u64, ::std::sync::atomic::Ordering::SeqCst));
+            switches(bug, |on, bit| on.fetch_or(bit, ::std::sync::atomic::Ordering::SeqCst));
             Planted(bug)
         }
 
@@ -38,16 +38,18 @@ macro_rules! __planted_bugs {
         #[cfg(feature = "planted-bugs")]
         impl Drop for Planted {
             fn drop(&mut self) {
-                switches(|on| on.fetch_and(!(1 << self.0 as u64), ::std::sync::atomic::Ordering::SeqCst));
+                switches(self.0, |on, bit| on.fetch_and(!bit, ::std::sync::atomic::Ordering::SeqCst));
             }
         }
 
-        /// Calls `work` with the switches of the process or of this thread: one bit for each bug.
-        fn switches(work: impl FnOnce(&::std::sync::atomic::AtomicU64) -> u64) -> u64 {
+        /// Calls `work` with the switches of the process or of this thread that have `bug`, and with its bit.
+        fn switches(bug: PlantedBug, work: impl FnOnce(&::std::sync::atomic::AtomicU64, u64) -> u64) -> u64 {
             use ::std::sync::atomic::AtomicU64;
-            static OF_PROCESS: AtomicU64 = AtomicU64::new(0);
-            thread_local!(static OF_THREAD: AtomicU64 = const { AtomicU64::new(0) });
+            const WORDS: usize = PlantedBug::ALL.len().div_ceil(64);
+            static OF_PROCESS: [AtomicU64; WORDS] = [const { AtomicU64::new(0) }; WORDS];
+            thread_local!(static OF_THREAD: [AtomicU64; WORDS] = const { [const { AtomicU64::new(0) }; WORDS] });
             const IS_OF_THREAD: bool = matches!(stringify!($scope).as_bytes(), b"thread");
+            let work = |all: &[AtomicU64; WORDS]| work(&all[bug as usize / 64], 1 << (bug as usize % 64));
             if IS_OF_THREAD { OF_THREAD.with(work) } else { work(&OF_PROCESS) }
         }
     };

@@ -31,14 +31,14 @@ impl Undecided {
                 "the write at {place} cannot tell when its `{name}` is committed",
                 fix = "commit in a write with the same targets that owns this value or takes it as `&mut self`. If \
                        a layer commits, use `#[invalidates(.., at = commit(list))]` with a `CommitList`, and call \
-                       `list.commit()` after that layer. Until then, its targets are invalidated again after the \
+                       `list.commit()` after that layer. Until then, its targets are not cached for the \
                        `abandoned_write_timeout`"
             ),
             Self::Pipelined => finding!(
                 "the write at {place} cannot tell whether its `&AsyncPgConnection` is in a transaction",
                 fix = "take `&mut AsyncPgConnection`, or an `Arc<AsyncPgConnection>` that is never in a \
                        transaction. Or put `#[invalidates]` with the same targets on the function that commits. \
-                       Until then, its targets are invalidated again after the `abandoned_write_timeout`"
+                       Until then, its targets are not cached for the `abandoned_write_timeout`"
             ),
         };
         report_finding(ProblemKind::UndecidedWrite, &place.to_string(), &finding);

@@ -6,8 +6,8 @@ use crate::cache::pending_invalidation::PendingInvalidation;
 use crate::codegen::reads::locate::{no_cache, with};
 use crate::engine::Initiator;
 use crate::event::CacheStats;
-use crate::functions::descriptors::call_site::CallSite;
-use crate::functions::runtime::with_function;
+use crate::functions::descriptors::call_site::{CacheChoice, CallSite};
+use crate::functions::runtime::{Runtime, with_function};
 use crate::invalidation::CacheInvalidation;
 use crate::invalidation::receipt::WriteReceipt;
 
@@ -57,4 +57,15 @@ pub fn stats(site: &'static CallSite) -> CacheStats {
         }
     });
     stats
+}
+
+/// The invalidation of all entries of a function, in whichever cache an expression may choose for it.
+pub fn pending_any_entry(site: &'static CallSite) -> PendingInvalidation {
+    if site.cache() != CacheChoice::Expression {
+        return pending_all(site, None);
+    }
+    let runtime = Runtime::current();
+    let chosen = runtime.expression_caches().map(|caches| caches.all()).unwrap_or_default();
+    let all = CacheInvalidation::Namespace(site.escaped_namespace().to_owned());
+    PendingInvalidation::in_each(chosen.into_iter(), &all)
 }

@@ -1,28 +1,34 @@
 //! Finds out whether a write that is not `async` returns a future, under any name of its type.
 
 use std::marker::PhantomData;
-use std::panic::Location;
 use std::pin::Pin;
 
 use super::held_output::{Hold, OutputProbe, output_probe};
 use super::returned_future::{AfterFuture, ReturnedFuture};
-use crate::functions::runtime::with_problems;
-use crate::problem::{ProblemKind, report};
 
-/// Reports a write whose future cannot be wrapped.
-#[cold]
-#[track_caller]
-pub fn report_future() {
-    let place = Location::caller();
-    with_problems(|all| {
-        report!(
-            all,
-            ProblemKind::ReturnedFuture,
-            &place.to_string(),
-            "the write at {place} returns a future, and invalidates only before that future has run"
-        );
-    });
-}
+/// The answer for a type that is no future, or one that is wrapped.
+#[derive(Debug)]
+pub struct Awaited;
+
+/// The answer for a future that may write after the invalidation.
+#[derive(Debug)]
+pub struct ReturnsFuture;
+
+/// Refuses a write whose future cannot be wrapped.
+#[diagnostic::on_unimplemented(
+    message = "this write returns a future, and would invalidate before that future has run",
+    label = "the attribute cannot wrap this type",
+    note = "make the write an `async fn`, or move its work and its attribute to one",
+    note = "if the write is complete when the function returns, use `#[invalidates(.., at = \"always\")]`"
+)]
+pub trait EndsWithItsBody {}
+
+#[diagnostic::do_not_recommend]
+impl EndsWithItsBody for Awaited {}
+
+/// Compiles only for [`Awaited`].
+#[inline]
+pub fn ends_with_its_body(_: impl EndsWithItsBody) {}
 
 /// Asks about the return type `R`. Method resolution tries `self`, then `&self`, then `&mut self`.
 #[derive(Debug)]
@@ -35,9 +41,9 @@ pub fn future_probe<R>(_: &R) -> FutureProbe<R> {
 
 /// Anything that can be awaited.
 pub trait IsFuture: Sized {
-    /// `true`.
-    fn __is_future(self) -> bool {
-        true
+    /// It is one.
+    fn __is_future(self) -> ReturnsFuture {
+        ReturnsFuture
     }
 }
 
@@ -45,9 +51,9 @@ impl<R: IntoFuture> IsFuture for FutureProbe<R> {}
 
 /// The same in a `Result`, an `Option` or a `Vec`.
 pub trait HoldsFuture {
-    /// `true`.
-    fn __is_future(&self) -> bool {
-        true
+    /// It holds one.
+    fn __is_future(&self) -> ReturnsFuture {
+        ReturnsFuture
     }
 }
 
@@ -57,9 +63,9 @@ impl<F: IntoFuture> HoldsFuture for FutureProbe<Vec<F>> {}
 
 /// Any other type.
 pub trait IsNoFuture {
-    /// `false`.
-    fn __is_future(&mut self) -> bool {
-        false
+    /// It is none.
+    fn __is_future(&mut self) -> Awaited {
+        Awaited
     }
 }
 
@@ -122,6 +128,11 @@ impl<R: BoxedFuture> BoxAgain<R> {
         true
     }
 
+    /// The future is wrapped, whatever the probe has said.
+    pub fn after_wrapping<A>(&self, _: A) -> Awaited {
+        Awaited
+    }
+
     /// The probe for the output of the future.
     pub fn output(&self) -> OutputProbe<R::Output> {
         output_probe()
@@ -149,6 +160,12 @@ impl LeaveAsIs {
     #[inline]
     pub fn wraps(&self) -> bool {
         false
+    }
+
+    /// What the probe has said.
+    #[inline]
+    pub fn after_wrapping<A>(&self, is_future: A) -> A {
+        is_future
     }
 
     /// A probe whose answers nobody uses.

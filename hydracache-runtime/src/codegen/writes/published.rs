@@ -26,22 +26,11 @@ impl Published {
         confirmation
     }
 
-    /// Waits for other processes, for `at = "before"`. The audit repeats no calls, because the write is still
-    /// to come.
-    pub async fn wait_before_write(self) {
-        Confirmation::new(self.publication().await);
-    }
-
     /// Like `wait`, in a blocking function.
     pub fn wait_blocking(self) -> Confirmation {
         let confirmation = Confirmation::new(self.publication().wait_blocking());
         replay_after_write_blocking();
         confirmation
-    }
-
-    /// Like `wait_before_write`, in a blocking function.
-    pub fn wait_blocking_before_write(self) {
-        Confirmation::new(self.publication().wait_blocking());
     }
 
     /// What is left to wait for. An error in this process, such as a key that is too long, is only logged: it

@@ -103,6 +103,7 @@ impl Engine {
     /// tags).
     pub(crate) fn sweep(&self) -> u64 {
         self.expire_in_doubt_writes();
+        self.report_long_writes();
         // Reset before the pass: what dies during the pass is found by the next one.
         self.sweep.dead.swap(false, Ordering::AcqRel);
         self.sweep.first_end.swap(Tick::NEVER.raw(), Ordering::AcqRel);
@@ -263,6 +264,7 @@ fn visit_all() -> bool {
 /// Sweeps one cache if entries may have died and its pause is over.
 fn visit(engine: Arc<Engine>) {
     engine.expire_in_doubt_writes();
+    engine.report_long_writes();
     if let Some(remote) = engine.remote() {
         remote.tick();
     }

@@ -52,6 +52,7 @@ impl Claim {
             let outer = parent.recursions_in(None);
             self.recursions_in(Some(outer));
         }
+        self.count_if_hidden();
     }
 
     /// Counts a query for the loader around it. Many of one function are the pattern "N+1".
@@ -116,11 +117,18 @@ impl Claim {
     #[inline]
     pub(crate) fn has_kept_value(&self) -> bool {
         self.recursion().is_some_and(|recursion| recursion.kept(&self.key).is_some())
+            || self.hidden_state().is_some()
     }
 
-    /// A value that the recursion around the call has loaded, but that was not stored or has expired.
+    /// A value that the recursion around the call has loaded, but that no look-up finds.
     #[inline]
     pub(crate) fn kept_by_recursion(&self) -> Option<Arc<Entry>> {
+        self.take_kept_state().or_else(|| self.take_hidden_state())
+    }
+
+    /// A state that was not stored, or has expired.
+    #[inline]
+    fn take_kept_state(&self) -> Option<Arc<Entry>> {
         let recursion = self.recursion()?;
         let KeptState { entry, expired } = recursion.kept(&self.key)?;
         match expired {

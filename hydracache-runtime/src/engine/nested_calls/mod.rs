@@ -54,6 +54,7 @@ impl Engine {
             Arc::clone(&self.config.clock),
             self.config.lease.as_ref(),
             Arc::clone(&self.reader_leases),
+            Arc::clone(&self.windows) as _,
         );
         self.version_table.get_or_init(|| Arc::new(version_table))
     }

@@ -145,15 +145,24 @@ impl Engine {
     /// Invalidates every entry with this tag, in constant time.
     pub(crate) fn invalidate_tag(&self, tag: &str, by: Initiator<'_>) -> Result<(), Error> {
         tag::check_text(tag)?;
+        if let Some(paused) = tag::Reserved::Pause.strip(tag) {
+            self.apply_pause(paused);
+            return Ok(());
+        }
         tag::spelling::check_used(&[tag]);
         let tag = &*tag::forms::stored(tag);
         // An implied tag has other entries, which may be made of those with this one. So all forms must be
         // invalidated as one.
-        let _atomic = if tag::implied::by(tag).is_empty() {
+        let start = tag::Reserved::Start.strip(tag);
+        let _atomic = if start.is_none() && tag::implied::by(tag).is_empty() {
             None
         } else {
             Some(AtomicInvalidation::of(&self.invalidating, &[CacheInvalidation::Tag(tag.to_owned())]))
         };
+        if let Some(start) = start {
+            let _writing = self.writing(Written::Tags(start));
+            self.validity.invalidate_tags_from(start);
+        }
         for form in tag::implied::with_forms(tag) {
             let _writing = self.writing(Written::Tag(&form));
             self.end_tag(&form);

@@ -32,7 +32,7 @@ fn letters(id: u64) -> String {
     prices().into_keys().filter(|key| *key != "c").collect()
 }
 
-#[invalidates(tags = ["audited:{id}"])]
+#[invalidates(tags = ["audited:{id}"], hide = false)]
 async fn slow_write(source: &Source, id: u64) {
     source.write();
     futures_util::pending!();

@@ -59,7 +59,7 @@ fn an_invalidation_within_the_grace_period_clears_the_suspicion() {
     });
 }
 
-#[hydracache::invalidates(tags = ["audited:{id}"])]
+#[hydracache::invalidates(tags = ["audited:{id}"], hide = false)]
 async fn careful(source: &Source, id: u64) {
     source.write();
     futures_util::pending!();
@@ -125,8 +125,11 @@ fn each_kind_of_unexpected_change_leaves_an_answer_undecided() {
 fn a_commit_explains_the_answers_before_its_invalidation() {
     let ((runtime, clock), source) = (audited(Audit::dry_run()), Source::default());
     runtime.sync_scope(|| {
+        #[hydracache::invalidates(tags = ["audited:1"], at = commit(list), hide = false)]
+        fn write(list: &hydracache::writes::CommitList) {}
+
         let list = hydracache::writes::CommitList::new();
-        list.add(runtime.default_cache(), hydracache::bus::CacheInvalidation::Tag("audited:1".to_owned()));
+        write(&list);
         let _ = (row(&source, 1), source.write(), row(&source, 1));
         clock.advance(5 * SECOND);
         list.commit().fire();

@@ -30,7 +30,7 @@ pub async fn topic_size(db: &SqlitePool, topic: i64) -> Result<Option<i64>> {
     query_scalar("select size from topic_sizes where topic_id = $1").bind(topic).fetch_optional(db).await
 }
 
-#[invalidates(tags = ["post:{result}", "posts_of:{topic}"])]
+#[invalidates(tags = ["post:{result}", "posts_of:{topic}"], new_row)]
 pub async fn reply(db: &SqlitePool, topic: i64, author: i64, body: &str) -> Result<i64> {
     insert_post(db, topic, author, body.trim()).await
 }

@@ -25,7 +25,7 @@ pub async fn search(db: &SqlitePool, words: &str) -> Result<Vec<String>> {
     select.push(" order by topics.id").build_query_scalar().fetch_all(db).await
 }
 
-#[invalidates(tags = ["topic:{result}", "topics_of:{board}"])]
+#[invalidates(tags = ["topic:{result}", "topics_of:{board}"], new_row)]
 pub async fn open_topic(db: &SqlitePool, board: i64, title: &str) -> Result<i64> {
     let insert = query("insert into topics (board_id, title) values ($1, $2)").bind(board).bind(title);
     Ok(insert.execute(db).await?.last_insert_rowid())

@@ -21,7 +21,7 @@ pub async fn by_email(db: &SqlitePool, email: &str) -> Result<Option<User>> {
     Ok(row.map(|(id, name)| User { id, name }))
 }
 
-#[invalidates(tags = ["user:{result}"])]
+#[invalidates(tags = ["user:{result}"], new_row)]
 pub async fn sign_up(db: &SqlitePool, name: &str, email: &str) -> Result<i64> {
     let insert = query("insert into users (name, email) values ($1, $2)").bind(name).bind(email);
     Ok(insert.execute(db).await?.last_insert_rowid())

@@ -17,7 +17,7 @@ pub async fn label_text(db: &DbConn, id: i32) -> Result<Option<String>, DbErr> {
     Label::find_by_id(id).select_only().column(label::Column::Text).into_tuple().one(db).await
 }
 
-#[invalidates(tags = ["plant:{result.id}"])]
+#[invalidates(tags = ["plant:{result.id}"], new_row)]
 pub async fn buy(db: &DbConn, name: String) -> Result<plant::Model, DbErr> {
     plant::ActiveModel { name: Set(name), ..Default::default() }.insert(db).await
 }

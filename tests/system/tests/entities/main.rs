@@ -119,7 +119,7 @@ async fn each_query_and_entity_is_a_row_of_the_actuator() {
 }
 
 /// Returns the id, and whether the row is still found: by a plain read, and in a transaction.
-#[invalidates(tags = ["user:{result.0}"])]
+#[invalidates(tags = ["user:{result.0}"], new_row = false)]
 async fn delete(db: &DbCache, id: u64) -> (u64, [bool; 2]) {
     let row = || db.for_entity::<User>(id);
     let plain = row().load_optional(|| async { Ok::<_, sqlx::Error>(None) }).await.unwrap();

@@ -72,7 +72,7 @@ pub(crate) async fn missed_outbox(cured: bool) -> Runtime {
     fn label(id: u64) -> u64 {
         id
     }
-    #[invalidates(label(*result), at = commit(tx))]
+    #[invalidates(label(*result), new_row, at = commit(tx))]
     async fn insert(tx: DbTransaction<sqlx::Transaction<'_, sqlx::Sqlite>>) -> u64 {
         tx.commit().await.unwrap();
         7
@@ -102,24 +102,6 @@ pub(crate) async fn undecided_write(cured: bool) -> Runtime {
         write(&pool().await).await;
     } else {
         write(&mut connection().await).await;
-    }
-    runtime
-}
-
-pub(crate) async fn returned_future(cured: bool) -> Runtime {
-    #[invalidates(tags = ["stock"])]
-    fn spawned() -> tokio::task::JoinHandle<()> {
-        tokio::spawn(async {})
-    }
-
-    #[invalidates(tags = ["stock"])]
-    async fn awaited() {}
-
-    let runtime = installed(local());
-    if cured {
-        awaited().await;
-    } else {
-        spawned().await.unwrap();
     }
     runtime
 }

@@ -33,7 +33,7 @@ async fn is_admin(id: u64) -> bool {
     role(id).await == 1
 }
 
-#[invalidates(tags = ["user:{result}"])]
+#[invalidates(tags = ["user:{result}"], new_row)]
 async fn create_user(id: u64) -> u64 {
     assert!(is_admin(1).await);
     id

@@ -64,12 +64,12 @@ async fn update(id: u64, ends: bool) {
     }
 }
 
-#[invalidates(tags = ["lamp:{result}"])]
+#[invalidates(tags = ["lamp:{result}"], new_row)]
 async fn insert() -> u64 {
     std::future::pending().await
 }
 
-#[invalidates(tags = ["comment:{result}"])]
+#[invalidates(tags = ["comment:{result}"], new_row)]
 async fn comment() -> u64 {
     std::future::pending().await
 }

@@ -46,7 +46,7 @@ async fn rename(id: u64, source: &Source) {
 #[invalidates(tags = ["articles.slug:{slug}"])]
 async fn insert(slug: &str) {}
 
-#[invalidates(tags = ["articles.id:{result}"])]
+#[invalidates(tags = ["articles.id:{result}"], new_row)]
 async fn rename_and_fail(source: &Source) -> Result<u64, &'static str> {
     source.bump();
     Err("the mail server is down")

@@ -31,7 +31,7 @@ async fn by_name(name: &str, rows: usize) -> Option<Ferry> {
     (rows > 1).then_some(Ferry { id: 1 })
 }
 
-#[invalidates(tags = ["ferry:{result.id}"])]
+#[invalidates(tags = ["ferry:{result.id}"], new_row)]
 async fn insert() -> Result<Ferry, &'static str> {
     Err("the mail server is down")
 }

@@ -131,24 +131,10 @@ mod at_is_no_text {
     }
 }
 
-mod result_before_the_body {
-    use hydracache::{cached, invalidates};
-
-    #[cached]
-    async fn get_user(id: u64) -> Result<String, String> {
-        Ok(id.to_string())
-    }
-
-    #[invalidates(get_user(result.len() as u64), at = "before")]
-    async fn save_user(id: u64) -> Result<String, String> {
-        Ok(id.to_string())
-    }
-}
-
-mod result_in_a_tag_before_the_body {
+mod before_the_body {
     use hydracache::invalidates;
 
-    #[invalidates(tags = ["user:{result}"], at = "before")]
+    #[invalidates(tags = ["user:{id}"], at = "before")]
     async fn save_user(id: u64) -> Result<String, String> {
         Ok(id.to_string())
     }

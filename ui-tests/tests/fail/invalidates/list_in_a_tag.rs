@@ -20,7 +20,7 @@ fn slice_of_any_type<T: KeySegment>(ids: &[T]) {}
 #[invalidates(for team in teams { tags = ["user:{team.members}"] })]
 fn write_in_a_loop(teams: &[Team]) {}
 
-#[invalidates(tags = ["user:{result}"])]
+#[invalidates(tags = ["user:{result}"], new_row)]
 fn result_of_a_write() -> [u64; 2] {
     [1, 2]
 }

@@ -26,13 +26,6 @@ mod loop_without_a_body {
     }
 }
 
-mod result_before_the_function {
-    #[hydracache::invalidates(for id in result { get_user(*id) }, at = "before")]
-    fn save(ids: &[u64]) -> Vec<u64> {
-        ids.to_vec()
-    }
-}
-
 mod template_in_a_computed_list {
     #[hydracache::invalidates(tags = vec!["user:{ids}"])]
     fn save(ids: &[u64]) -> Vec<u64> {

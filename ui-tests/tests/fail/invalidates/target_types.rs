@@ -146,7 +146,7 @@ mod target_names_a_field_the_result_has_not {
         Ok(id.to_string())
     }
 
-    #[invalidates(get_user(result.id))]
+    #[invalidates(get_user(result.id), new_row)]
     async fn save_user(id: u64) -> Result<String, String> {
         Ok(id.to_string())
     }

@@ -5,13 +5,6 @@ mod unknown_value {
     }
 }
 
-mod before_the_write {
-    #[hydracache::invalidates(tags = ["users"], at = "before", unconfirmed = "fail")]
-    async fn save() -> Result<(), Box<dyn std::error::Error>> {
-        Ok(())
-    }
-}
-
 mod at_a_commit {
     #[hydracache::invalidates(tags = ["users"], at = commit(_tx), unconfirmed = "fail")]
     async fn save(_tx: &hydracache::writes::CommitList) -> Result<(), Box<dyn std::error::Error>> {

@@ -1,17 +1,3 @@
-mod when_before_the_body {
-    use hydracache::{cached, invalidates};
-
-    #[cached]
-    async fn get_user(id: u64) -> Result<String, String> {
-        Ok(id.to_string())
-    }
-
-    #[invalidates(get_user(id), at = "before", when = |user| user.is_empty())]
-    async fn save_user(id: u64) -> Result<String, String> {
-        Ok(id.to_string())
-    }
-}
-
 mod when_is_no_closure {
     use hydracache::{cached, invalidates};
 

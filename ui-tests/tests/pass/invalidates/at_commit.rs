@@ -37,7 +37,7 @@ fn taken(tx: Tx, id: u64) -> CommitList {
     tx.list
 }
 
-#[invalidates(get(*result), when = |id| *id > 0, at = commit(&tx))]
+#[invalidates(get(*result), when = |id| *id > 0, new_row, at = commit(&tx))]
 fn generic<T: AtCommit + ?Sized>(tx: &T, id: u64) -> u64 {
     tx.commit_list().len() as u64 + id
 }

@@ -32,7 +32,7 @@ trait Save {
 impl Save for Repo<u64> {
     type Failure = String;
 
-    #[invalidates(get(id), get(result + 1))]
+    #[invalidates(get(id), get(result + 1), new_row = false)]
     async fn save(&mut self, id: u64) -> Result<u64, Self::Failure> {
         self.kept += id;
         Ok(self.kept)

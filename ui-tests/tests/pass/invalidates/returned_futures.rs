@@ -42,7 +42,7 @@ fn outlives_its_argument(name: &str) -> impl Future<Output = usize> + Unpin + us
     ready(name.len())
 }
 
-#[invalidates(heat(id))]
+#[invalidates(heat(id), at = "always")]
 fn has_further_traits(id: u64) -> impl Future<Output = u64> + Clone + Debug {
     ready(id)
 }
@@ -62,12 +62,12 @@ fn borrows_one<'a>(name: &str, kept: &'a str) -> Boxed<'a, &'a str> {
     Box::pin(ready(kept))
 }
 
-#[invalidates(heat(1))]
+#[invalidates(heat(1), at = "always")]
 fn has_two_lifetimes<'a, 'b>(work: Boxed<'a, &'b u64>) -> Boxed<'a, &'b u64> {
     work
 }
 
-#[invalidates(heat(1))]
+#[invalidates(heat(1), at = "always")]
 fn has_generic_output<Row: Default + Unpin>() -> Boxed<'static, Rc<Row>> {
     Box::pin(async { Rc::default() })
 }
@@ -111,7 +111,7 @@ impl Future for Ticket {
     }
 }
 
-#[invalidates(heat(result.id))]
+#[invalidates(heat(result.id), new_row, at = "always")]
 fn takes_its_target_from_the_future() -> impl Future<Output = u64> {
     Ticket { id: 1 }
 }
@@ -126,7 +126,7 @@ trait Repository {
 struct Layer<Failure>(fn() -> Boxed<'static, Result<u64, Failure>>);
 
 impl<Failure> Layer<Failure> {
-    #[invalidates(heat(1))]
+    #[invalidates(heat(1), at = "always")]
     fn call<'a>(&self, work: Boxed<'a, Result<u64, Failure>>) -> Boxed<'a, Result<u64, Failure>> {
         work
     }
@@ -140,7 +140,7 @@ impl<Failure> Repository for Layer<Failure> {
         ready(id)
     }
 
-    #[invalidates(heat(id))]
+    #[invalidates(heat(id), at = "always")]
     fn save_later(&self, id: u64) -> Self::Saving {
         (self.0)()
     }

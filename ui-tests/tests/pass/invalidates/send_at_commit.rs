@@ -24,44 +24,44 @@ impl<'q> Query<'q> for &str {
     }
 }
 
-#[invalidates(tags = ["user:{result.1}"], at = commit(tx))]
+#[invalidates(tags = ["user:{result.1}"], new_row, at = commit(tx))]
 async fn hands_its_transaction_back<Row: From<u64>>(tx: CommitList) -> Result<(CommitList, u64, Row), ()> {
     tx.commit().fire();
     Ok((tx, 7, 7.into()))
 }
 
-#[invalidates(tags = ["user:{result}"], at = commit(tx))]
+#[invalidates(tags = ["user:{result}"], new_row, at = commit(tx))]
 async fn has_local_error(tx: &CommitList) -> Result<u64, Box<dyn Error>> {
     tx.commit().fire();
     Ok("7".parse()?)
 }
 
-#[invalidates(tags = ["user:{result.get()}"], at = commit(tx))]
+#[invalidates(tags = ["user:{result.get()}"], new_row, at = commit(tx))]
 async fn has_value_that_is_not_sync(tx: &CommitList) -> Cell<u64> {
     tx.commit().fire();
     Cell::new(7)
 }
 
-#[invalidates(tags = ["user:{result.0}"], at = commit(tx))]
+#[invalidates(tags = ["user:{result.0}"], new_row, at = commit(tx))]
 async fn lends<'a>(tx: &'a CommitList, name: &'a str) -> (u64, &'a CommitList, Cow<'a, str>) {
     tx.commit().fire();
     (7, tx, name.into())
 }
 
-#[invalidates(tags = ["user:{result}:{lock.lock().unwrap().count_ones()}"], at = commit(tx))]
+#[invalidates(tags = ["user:{result}:{lock.lock().unwrap().count_ones()}"], new_row, at = commit(tx))]
 #[allow(clippy::unwrap_used)]
 async fn locks_in_its_tag(tx: &CommitList, lock: &Mutex<u8>) -> u64 {
     tx.commit().fire();
     7
 }
 
-#[invalidates(tags = ["user:{result.0}"], at = commit(tx))]
+#[invalidates(tags = ["user:{result.0}"], new_row, at = commit(tx))]
 async fn projects<'q, Q: Query<'q, Row: Send>>(tx: &CommitList, query: Q) -> (u64, Q::Row) {
     tx.commit().fire();
     (7, query.row())
 }
 
-#[invalidates(tags = ["user:{result}"], at = commit(tx))]
+#[invalidates(tags = ["user:{result}"], new_row, at = commit(tx))]
 async fn is_opaque(tx: &CommitList) -> impl Display + use<> {
     tx.commit().fire();
     Rc::new(7)

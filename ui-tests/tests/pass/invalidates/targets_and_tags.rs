@@ -33,7 +33,7 @@ async fn save(user: &User) -> Result<(), String> {
     Ok(())
 }
 
-#[invalidates(get_user(result.id), tags = ["team:{result.team}"], when = |user| user.id > 0, at = "always")]
+#[invalidates(get_user(result.id), tags = ["team:{result.team}"], when = |user| user.id > 0, new_row, at = "always")]
 async fn create(id: u64) -> Result<User, String> {
     let id = id.checked_sub(1).ok_or("none")?;
     if id == 5 {
@@ -42,7 +42,7 @@ async fn create(id: u64) -> Result<User, String> {
     Ok(User { id, team: 1 })
 }
 
-#[invalidates(all(self::users::get), at = "before")]
+#[invalidates(all(self::users::get), hide = false)]
 fn forget() {}
 
 #[invalidates(tags = ["team:{id}"], cache = cache)]

@@ -168,8 +168,8 @@ mod tests {
         let plain = r#"#[invalidates(tags = ["a"])]"#;
         let in_loop = r#"#[invalidates(for id in ids { tags = ["a"] })]"#;
         assert_eq!(between(plain, in_loop), ["+ f: a for id in ids", "- f: a"]);
-        let early = r#"#[invalidates(tags = ["a"], at = "before")]"#;
-        assert_eq!(between(plain, early), [r#"+ f: a, at = "before""#, "- f: a"]);
+        let early = r#"#[invalidates(tags = ["a"], at = "after_ok")]"#;
+        assert_eq!(between(plain, early), [r#"+ f: a, at = "after_ok""#, "- f: a"]);
     }
 
     #[test]

@@ -12,6 +12,7 @@ pub(super) fn miss(who: &str, key: &str, reason: Option<&str>) -> String {
         Some("overtaken") => "an invalidation overtook its last load",
         Some("not_stored") => "the last result was not kept",
         Some("error") => "its last load failed",
+        Some("hidden") => "a running write hides its entry",
         Some("bypassed") => "this call bypasses the cache",
         Some("no_lease") => "a node without a lease must not trust its own memory",
         _ => "nothing is stored under this key",

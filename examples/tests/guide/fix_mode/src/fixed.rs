@@ -22,7 +22,7 @@ async fn posts_of(db: &SqlitePool, topic: i64) -> sqlx::Result<Vec<Post>> {
     Ok(rows.into_iter().map(|(id, title, views)| Post { id, title, views }).collect())
 }
 
-#[hydracache::invalidates(tags = ["posts.id:{result}", "posts.topic_id:{topic}"])]
+#[hydracache::invalidates(tags = ["posts.id:{result}", "posts.topic_id:{topic}"], new_row)]
 async fn add_post(db: &SqlitePool, topic: i64, title: &str) -> sqlx::Result<i64> {
     let query = sqlx::query_scalar("insert into posts (topic_id, title) values ($1, $2) returning id");
     query.bind(topic).bind(title).fetch_one(db).await

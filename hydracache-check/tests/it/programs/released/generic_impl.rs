@@ -19,7 +19,7 @@ fn stamp(db: &Db, id: i64) -> Result<Vec<String>, ()> {
 }
 
 impl<M> Album<M> {
-    #[invalidates(tags = ["stamps.id:{result}"])]
+    #[invalidates(tags = ["stamps.id:{result}"], new_row)]
     fn add_stamp(&self, title: &str) -> Res<i64> {
         query_scalar("insert into stamps (title) values (?) returning id").bind(title).fetch_one(&self.db)
     }

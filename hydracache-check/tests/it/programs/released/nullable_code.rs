@@ -19,7 +19,7 @@ fn revoke(id: i64) -> Result<i64, ()> {
     store::remove(id)
 }
 
-#[invalidates(tags = ["medals.id:{result}"])]
+#[invalidates(tags = ["medals.id:{result}"], new_row = false)]
 fn revoke_code(text: &str) -> Result<i64, ()> {
     store::remove_code(text)
 }

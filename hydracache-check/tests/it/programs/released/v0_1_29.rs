@@ -19,7 +19,7 @@ fn receipt(db: &Db, id: i64) -> Result<String, ()> {
     query_scalar(sql).bind(id).fetch_one(db)
 }
 
-#[hydracache::invalidates(tags = ["receipts.id:{result}"])]
+#[hydracache::invalidates(tags = ["receipts.id:{result}"], new_row)]
 fn issue_receipt(db: &Db) -> Result<i64, ()> {
     query_scalar("insert into receipts (body) values ('a') returning id").fetch_one(db)
 }

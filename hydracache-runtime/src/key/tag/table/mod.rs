@@ -10,7 +10,7 @@ use std::hash::BuildHasher;
 use foldhash::fast::RandomState;
 use hashbrown::HashTable;
 
-use super::TagVersion;
+use super::{TagVersion, starts};
 use crate::base::fault_injection::{PlantedBug, planted};
 use crate::base::sync::{Arc, Mutex, shards};
 
@@ -21,6 +21,9 @@ const KEPT: usize = if cfg!(hydracache_shuttle) { 1 } else { 64 };
 
 /// A shard with fewer versions does not look for unused ones.
 const FEW_TAGS: usize = if cfg!(hydracache_shuttle) { 1 } else { 16 };
+
+/// More starts than this are replaced by the empty one, which covers them all.
+const MAX_STARTS: usize = 256;
 
 /// Maps a name to its version.
 #[derive(Debug)]
@@ -37,6 +40,8 @@ struct Shard {
     in_use: usize,
     /// The hashes of names without a version, with the number of their latest invalidation.
     record: HashTable<(u64, u64)>,
+    /// The starts of which all names were invalidated, with the number of the latest time.
+    starts: Vec<(Box<str>, u64)>,
     /// The version of a name that is in neither table.
     floor: u64,
     /// The record is emptied only by [`TagTable::forget_until`].
@@ -77,7 +82,7 @@ impl TagTable {
         let shard = self.shard(hash).lock();
         match shard.find(hash, text) {
             Some(version) => version.last_invalidated(),
-            None => shard.remembered(hash),
+            None => shard.remembered(hash).max(shard.by_starts(text)),
         }
     }
 
@@ -94,6 +99,26 @@ impl TagTable {
             None => shard.remember(hash, number()),
         }
         shard.record.len()
+    }
+
+    /// In one shard, invalidates all names that `start` covers. `of_shard` takes the number for those without
+    /// a version, and `number` one for each version. This visits every version of the shard.
+    pub(super) fn invalidate_start(
+        &self,
+        shard: usize,
+        start: &str,
+        of_shard: impl FnOnce() -> u64,
+        number: impl Fn() -> u64,
+    ) {
+        let mut shard = self.shards[shard].lock();
+        shard.invalidations += 1;
+        let kept = if shard.starts.len() < MAX_STARTS { start } else { "" };
+        shard.starts.retain(|(known, _)| !known.starts_with(kept));
+        shard.starts.push((kept.into(), of_shard()));
+        for (_, version) in shard.versions.iter().filter(|(_, version)| starts::covers(start, version.text()))
+        {
+            version.invalidate(&number);
+        }
     }
 
     /// As [`invalidate`](Self::invalidate), for a change that has already happened. Returns whether somebody
@@ -183,7 +208,7 @@ impl Shard {
         if self.versions.len() >= (2 * self.in_use).max(FEW_TAGS) {
             self.remove_unused();
         }
-        let version = Arc::new(TagVersion::new(text, self.remembered(hash)));
+        let version = Arc::new(TagVersion::new(text, self.remembered(hash).max(self.by_starts(text))));
         self.versions.insert_unique(hash, (hash, Arc::clone(&version)), |(hash, _)| *hash);
         version
     }
@@ -195,6 +220,11 @@ impl Shard {
         }
         let recorded = self.record.find(hash, |(known, _)| *known == hash).map_or(0, |&(_, seq)| seq);
         self.floor.max(recorded)
+    }
+
+    /// The number of the latest invalidation of a start that covers the name.
+    fn by_starts(&self, text: &str) -> u64 {
+        self.starts.iter().rfind(|(start, _)| starts::covers(start, text)).map_or(0, |&(_, seq)| seq)
     }
 
     /// Records the invalidation of a name without a version. Names with the same hash share one record, which

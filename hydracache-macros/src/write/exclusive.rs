@@ -1,0 +1,247 @@
+//! Targets that use a `&mut` argument, which the body may change. They are evaluated before and after it.
+//!
+//! The body may also panic or be cancelled. So a guard borrows these arguments, lends them to the body, and
+//! evaluates the targets when it is dropped. If that cannot compile, the write invalidates all that the
+//! targets could name.
+
+use proc_macro2::{Delimiter, Group, Span, TokenStream, TokenTree};
+use quote::{ToTokens, quote_spanned};
+use syn::ext::IdentExt;
+use syn::{FnArg, Ident, Lifetime, Pat, ReceiverKind, Type};
+
+use super::returned_future::lifetimes_of;
+use crate::cached::signature::Signature;
+use crate::cached::tokens::runtime_at;
+use crate::diagnostics::generated;
+use crate::parsing::types::opaque;
+use crate::parsing::values::mentions;
+
+/// A `&mut` argument that the body uses.
+struct Exclusive {
+    name: Ident,
+    can_be_lent: bool,
+}
+
+/// The `&mut` arguments of a write.
+pub(super) struct Exclusives(Vec<Exclusive>);
+
+impl Exclusives {
+    pub(super) fn of(signature: &Signature) -> Self {
+        let body = signature.item.block.to_token_stream();
+        let all = signature.item.sig.inputs.iter().filter_map(|input| Exclusive::of(input, signature));
+        Self(all.filter(|one| one.is_in(&body)).collect())
+    }
+
+    pub(super) fn are_in(&self, code: &TokenStream) -> bool {
+        self.0.iter().any(|one| one.is_in(code))
+    }
+
+    /// `again` evaluates the targets that use them, and `widest` all that those could name. Both give a
+    /// `Vec`.
+    pub(super) fn in_targets(
+        self,
+        again: TokenStream,
+        widest: TokenStream,
+        signature: &Signature,
+    ) -> Changing {
+        let used: Vec<_> = self.0.into_iter().filter(|one| one.is_in(&again)).collect();
+        let body = signature.item.block.to_token_stream();
+        let has_self = used.iter().any(|one| one.name == "self");
+        let hides_self = captures_self(&again) || has_self && captures_self(&body);
+        let can_be_lent =
+            used.iter().all(|one| one.can_be_lent) && !leaves_closure(again.clone()) && !hides_self;
+        let lent = can_be_lent.then(|| used.into_iter().map(|one| one.name).collect());
+        Changing { lent, again, widest }
+    }
+}
+
+impl Exclusive {
+    fn of(input: &FnArg, signature: &Signature) -> Option<Self> {
+        let (name, lifetime, is_plain) = match input {
+            FnArg::Receiver(receiver) => match &receiver.kind {
+                ReceiverKind::Reference(_, lifetime, Some(_)) => (receiver.self_token.into(), lifetime, true),
+                ReceiverKind::Typed(_, ty) => (receiver.self_token.into(), exclusive_lifetime(ty)?, true),
+                _ => return None,
+            },
+            FnArg::Typed(typed) => {
+                let Pat::Ident(pattern) = &*typed.pat else { return None };
+                // The body may assign another reference to a `mut` binding.
+                let is_plain = pattern.mutability.is_none() && typed.attrs.is_empty();
+                (pattern.ident.clone(), exclusive_lifetime(&typed.ty)?, is_plain)
+            }
+        };
+        Some(Self { name, can_be_lent: is_plain && !may_be_kept(input, lifetime.as_ref(), signature) })
+    }
+
+    fn is_in(&self, code: &TokenStream) -> bool {
+        mentions(code, &self.name.to_string())
+    }
+}
+
+/// The lifetime of a `&mut T`, which may be elided. `None` for other types.
+fn exclusive_lifetime(ty: &Type) -> Option<&Option<Lifetime>> {
+    match ty {
+        Type::Reference(reference) if reference.mutability.is_some() => Some(&reference.lifetime),
+        _ => None,
+    }
+}
+
+/// Whether the result, or another argument, may borrow this argument after the body.
+fn may_be_kept(input: &FnArg, lifetime: Option<&Lifetime>, signature: &Signature) -> bool {
+    let output = signature.output_type.as_ref();
+    let in_output = output.map(lifetimes_of).unwrap_or_default();
+    // An elided lifetime of the result is that of `&self`, if there is one.
+    let has_borrowed_self =
+        signature.item.sig.receiver().is_some_and(|it| matches!(it.kind, ReceiverKind::Reference(..)));
+    let gives_elided = matches!(input, FnArg::Receiver(_)) || !has_borrowed_self;
+    if output.and_then(opaque).is_some() || (gives_elided && in_output.iter().any(|name| name == "_")) {
+        return true;
+    }
+    let Some(name) = lifetime.map(|it| it.ident.to_string()).filter(|name| name != "_") else { return false };
+    let mut others = signature.item.sig.inputs.iter().filter(|other| !std::ptr::eq(*other, input));
+    name == "static"
+        || in_output.contains(&name)
+        || others.any(|other| mentions(&other.to_token_stream(), &name))
+}
+
+/// Whether the code has `await`, `return` or `?`, which would act differently in a closure.
+fn leaves_closure(code: TokenStream) -> bool {
+    code.into_iter().any(|token| match token {
+        TokenTree::Ident(word) => word == "await" || word == "return",
+        TokenTree::Punct(sign) => sign.as_char() == '?',
+        TokenTree::Group(group) => leaves_closure(group.stream()),
+        TokenTree::Literal(_) => false,
+    })
+}
+
+/// Whether a format string has `{self}`, which cannot be renamed.
+fn captures_self(code: &TokenStream) -> bool {
+    code.clone().into_iter().any(|token| match token {
+        TokenTree::Literal(text) => {
+            ["{self}", "{self:"].iter().any(|capture| text.to_string().contains(capture))
+        }
+        TokenTree::Group(group) => captures_self(&group.stream()),
+        TokenTree::Ident(_) | TokenTree::Punct(_) => false,
+    })
+}
+
+/// The targets of one attribute that the body may change.
+pub(super) struct Changing {
+    /// The arguments that they use. `None` if those cannot be used after the body.
+    lent: Option<Vec<Ident>>,
+    again: TokenStream,
+    widest: TokenStream,
+}
+
+impl Changing {
+    /// The statements of the body, which gets `self` under another name.
+    pub(super) fn in_body(&self, statements: TokenStream) -> TokenStream {
+        let lends_self = self.lent.iter().flatten().any(|name| name == "self");
+        if lends_self { with_other_self(statements) } else { statements }
+    }
+
+    /// A block that runs the body by `run`, and then adds the targets to `guard`.
+    pub(super) fn around(&self, run: &TokenStream, guard: &Ident, signature: &Signature) -> TokenStream {
+        let span = generated(signature.span());
+        let (runtime, widest) = (runtime_at(span), &self.widest);
+        let Some(lent) = &self.lent else {
+            return quote_spanned!(span=> { #guard.changed_targets().extend(#widest); #run });
+        };
+        let names: Vec<_> = lent.iter().map(|name| with_other_self(name.to_token_stream())).collect();
+        // The body may consume the other arguments.
+        let receiver = signature.item.sig.receiver().map(|receiver| Ident::from(receiver.self_token));
+        let all = signature.arguments.iter().flat_map(|argument| argument.names()).chain(&receiver);
+        let is_lent = |name: &Ident| lent.iter().any(|other| other.unraw() == name.unraw());
+        let others: Vec<_> =
+            all.filter(|name| !is_lent(name) && mentions(&self.again, &name.to_string())).collect();
+        let copies: Vec<_> = others.iter().map(|name| with_other_self(name.to_token_stream())).collect();
+        let again = with_other_self(self.again.clone());
+        quote_spanned! {span=> {
+            let __widest = #widest;
+            let __copies = {
+                #[allow(unused_imports)]
+                use #runtime::probes::*;
+                ((), #(#runtime::copy_probe(&#others).__copy_for_targets(),)*)
+            };
+            let mut __changing = #runtime::Changing::new(
+                #guard.changed_targets(),
+                (#(&mut *#lent,)*),
+                __widest,
+                #[allow(unused_variables)]
+                move |(#(#names,)*)| {
+                    let ((), #(#copies,)*) = __copies;
+                    #(let #copies = #copies?;)*
+                    #runtime::Some(#again)
+                },
+            );
+            let (#(#names,)*) = __changing.arguments();
+            #(#[allow(unused_variables)] let #names = &mut **#names;)*
+            let __ran = #run;
+            __ran
+        } }
+    }
+}
+
+/// The code with another name for the variable `self`. Paths, imports and nested functions keep theirs.
+fn with_other_self(code: TokenStream) -> TokenStream {
+    let tokens: Vec<_> = code.into_iter().collect();
+    let is_sign =
+        |at: usize, sign| matches!(tokens.get(at), Some(TokenTree::Punct(it)) if it.as_char() == sign);
+    let mut is_in_item = false;
+    let renamed = tokens.iter().enumerate().map(|(at, token)| match token {
+        TokenTree::Group(group) if is_in_item => {
+            is_in_item = group.delimiter() != Delimiter::Brace;
+            token.clone()
+        }
+        _ if is_in_item => {
+            is_in_item = !is_sign(at, ';');
+            token.clone()
+        }
+        TokenTree::Ident(word) if word == "self" && !(is_sign(at + 1, ':') && is_sign(at + 2, ':')) => {
+            Ident::new("__this", Span::call_site().located_at(word.span())).into()
+        }
+        TokenTree::Ident(word) => {
+            is_in_item =
+                word == "use" || (word == "fn" && matches!(tokens.get(at + 1), Some(TokenTree::Ident(_))));
+            token.clone()
+        }
+        TokenTree::Group(group) => {
+            let mut renamed = Group::new(group.delimiter(), with_other_self(group.stream()));
+            renamed.set_span(group.span());
+            renamed.into()
+        }
+        TokenTree::Punct(_) | TokenTree::Literal(_) => token.clone(),
+    });
+    renamed.collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use quote::quote;
+
+    use super::*;
+
+    #[test]
+    fn only_the_variable_self_is_renamed() {
+        let kept = quote!(use self::a::{self, b}; impl A { fn f(&self) -> u8 { self.0 } } self::g(););
+        let renamed = with_other_self(quote!(#kept self.id = m!(self.id);));
+        assert_eq!(renamed.to_string(), quote!(#kept __this.id = m!(__this.id);).to_string());
+    }
+
+    #[test]
+    fn an_argument_is_lent_only_if_nothing_can_keep_it() {
+        for (function, expected) in [
+            ("fn f(user: &mut User) -> Result<u64, &'static str>", true),
+            ("fn f(&self, user: &mut User) -> &str", true),
+            ("fn f<'a>(user: &'a mut User)", true),
+            ("fn f(user: &mut User) -> &str", false),
+            ("fn f(user: &mut User) -> Guard<'_>", false),
+            ("fn f(user: &mut User) -> impl Sized", false),
+            ("fn f<'a>(user: &'a mut User, all: &mut Vec<&'a User>)", false),
+            ("fn f(mut user: &mut User)", false),
+        ] {
+            let signature = Signature::new(syn::parse_str(&format!("{function} {{ user }}")).unwrap(), None);
+            assert_eq!(Exclusives::of(&signature).0[0].can_be_lent, expected, "{function}");
+        }
+    }
+}

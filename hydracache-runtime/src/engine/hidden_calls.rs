@@ -1,0 +1,127 @@
+//! Which hidden values a call may take: those that were read after it began.
+//!
+//! A recursion counts as one read. If each of its calls needed a later load, one that branches would take
+//! exponential time. So they take what was read after the outermost call began. A value that is made of such
+//! states is only as recent as they are, which its dependencies record.
+
+use std::iter::successors;
+use std::sync::atomic::Ordering::Relaxed;
+
+use crate::base::sync::Arc;
+use crate::dependency::name_prefix;
+use crate::engine::context::frame;
+use crate::engine::{Claim, Hiders};
+use crate::entry::{Entry, StoredBy};
+
+/// How many loads of other functions may lie between two levels of a recursion.
+const MAX_BETWEEN: usize = 16;
+
+/// The value shows each commit from before the read with this number, which is at most `reading`.
+fn as_of(entry: &Entry, reading: u64) -> u64 {
+    entry.dependencies().map_or(reading, |all| all.as_of.min(reading))
+}
+
+impl Claim {
+    /// Whether a stored entry shows each commit from before this call. The value of a `put` may have been
+    /// read at any time.
+    pub(in crate::engine) fn precedes(&self, entry: &Entry) -> bool {
+        entry.stored_by() == StoredBy::Load && as_of(entry, entry.reading) >= self.id()
+    }
+
+    /// Whether this call must refuse the outcome of `load`, because a write may have committed between the
+    /// two. `hiders` are the writes that were running when the call began to wait.
+    pub(crate) fn may_have_missed_commit(
+        &self,
+        load: &Self,
+        record: &Entry,
+        hiders: Option<&Hiders>,
+    ) -> bool {
+        let as_of = as_of(record, load.id());
+        if as_of >= self.id() || !self.was_hidden(record, hiders) {
+            return false;
+        }
+        let is_of_own_recursion = self.recursion_began().is_some_and(|began| as_of >= began);
+        if is_of_own_recursion {
+            frame::record_as_of(as_of);
+        }
+        !is_of_own_recursion
+    }
+
+    fn was_hidden(&self, record: &Entry, hiders: Option<&Hiders>) -> bool {
+        let Self { engine, key, tags, .. } = self;
+        let inner = record.dependencies().map(|all| &**all);
+        // Callers of one key may declare different tags.
+        let is_reached = |all: &Hiders| {
+            all.reach(key.as_str(), &record.tags, inner) || all.reach(key.as_str(), tags, None)
+        };
+        // The call has no list for other caches. A window that is closed there has broken a dependency.
+        let is_hidden_elsewhere = || {
+            engine.hiding_write_elsewhere(key.as_ref(), record).is_some()
+                || inner.is_some_and(|all| all.others().next().is_some() && !all.hold())
+        };
+        // An abandoned write may commit after its window.
+        hiders.is_some_and(is_reached)
+            || is_hidden_elsewhere()
+            || engine.is_in_doubt(key.as_key(), &record.tags)
+    }
+
+    /// The hidden entry of the key, if it is recent enough for the recursion around this call.
+    #[inline]
+    pub(in crate::engine) fn hidden_state(&self) -> Option<Arc<Entry>> {
+        if self.engine.windows.is_worth_a_look() { self.find_hidden_state() } else { None }
+    }
+
+    /// As [`hidden_state`](Self::hidden_state), for a call that returns it.
+    pub(in crate::engine) fn take_hidden_state(&self) -> Option<Arc<Entry>> {
+        let entry = self.hidden_state()?;
+        frame::record_as_of(as_of(&entry, entry.reading));
+        Some(entry)
+    }
+
+    #[cold]
+    fn find_hidden_state(&self) -> Option<Arc<Entry>> {
+        let began = self.recursion_began()?;
+        let engine = &self.engine;
+        let entry = engine.memory.peek(self.key.as_ref())?;
+        let is_recent = entry.stored_by() == StoredBy::Load && as_of(&entry, entry.reading) >= began;
+        let is_state = is_recent
+            && engine.is_hidden(self.key.as_ref(), &entry)
+            && engine.is_usable_now(&entry)
+            && engine.validity.hold_for(&self.tags, &entry);
+        is_state.then_some(entry)
+    }
+
+    /// The id of the outermost load of the recursion around this call. `None` outside a recursion.
+    fn recursion_began(&self) -> Option<u64> {
+        // Raw keys count as one function if they share their first segment, which may be a coincidence.
+        if !self.tags.have_namespace() && !self.is_in_recursion() {
+            return None;
+        }
+        let mut passed = Vec::new();
+        let mut load = self.level_above()?;
+        let began = loop {
+            let known = load.rare().map_or(0, |rare| rare.recursion_began.load(Relaxed));
+            if known != 0 {
+                break known;
+            }
+            let Some(above) = load.level_above() else { break load.id() };
+            passed.push(std::mem::replace(&mut load, above));
+        };
+        // The levels remember the answer, or a deep recursion would take quadratic time.
+        for load in passed {
+            load.rare_or_new().recursion_began.store(began, Relaxed);
+        }
+        Some(began)
+    }
+
+    /// The next load of the same function that waits for this one.
+    fn level_above(&self) -> Option<Arc<Self>> {
+        let function = name_prefix(self.key.as_str());
+        successors(self.waiting_load(), |load| load.waiting_load())
+            .take(MAX_BETWEEN + 1)
+            .take_while(|load| load.write == self.write)
+            .find(|load| {
+                Arc::ptr_eq(&load.engine, &self.engine) && name_prefix(load.key.as_str()) == function
+            })
+    }
+}

@@ -1,0 +1,110 @@
+//! A running write hides the entries that it may invalidate.
+//!
+//! Its body may commit at any moment, and then release a lock or start a job. So from before the body until
+//! after the invalidation, a call that wants such an entry takes only a value that was read after that call
+//! began. Nothing is removed, and loads store as usual. If the write invalidates nothing, all is back.
+//!
+//! A hit pays nothing for this: a [`Window`] moves the checkpoint, and a hidden entry is never verified at
+//! it. A write invalidates first and closes its window second. So each check here asks the windows first, and
+//! only then whether the entry is valid and still stored.
+//!
+//! | file | contains |
+//! |---|---|
+//! | `window.rs` | how a write begins and stops to hide |
+//! | `open.rs` | the open windows of one cache |
+//! | `reports.rs` | writes that hide too long, or too often |
+
+mod open;
+mod reports;
+mod window;
+
+use super::Engine;
+use crate::base::fault_injection::{PlantedBug, planted};
+use crate::base::sync::Arc;
+use crate::entry::Entry;
+use crate::key::KeyRef;
+
+pub(super) use open::OpenWindows;
+pub(crate) use open::{Hiders, HidingWrite};
+pub(crate) use window::Window;
+
+impl Engine {
+    /// The running write that may have changed the source of an entry, in this cache or in one that its
+    /// loader has read.
+    pub(crate) fn hiding_write(&self, key: KeyRef<'_>, entry: &Entry) -> Option<HidingWrite> {
+        self.windows.find(key.as_key(), entry).or_else(|| self.hiding_write_elsewhere(key, entry))
+    }
+
+    pub(super) fn hiding_write_elsewhere(&self, key: KeyRef<'_>, entry: &Entry) -> Option<HidingWrite> {
+        let mut others = entry.dependencies()?.others();
+        let found = others.find_map(|table| OpenWindows::of(table).find(key.as_key(), entry))?;
+        self.windows.record_hidden_by_other_cache();
+        Some(found)
+    }
+
+    #[inline]
+    pub(crate) fn is_hidden(&self, key: KeyRef<'_>, entry: &Entry) -> bool {
+        self.hiding_write(key, entry).is_some()
+    }
+
+    /// The writes that hide something in this cache now.
+    pub(crate) fn hiders(&self) -> Hiders {
+        self.windows.snapshot()
+    }
+
+    /// The entry that a look-up has found, if it is valid and not hidden.
+    #[inline]
+    pub(super) fn if_shown(&self, key: KeyRef<'_>, entry: Arc<Entry>) -> Option<Arc<Entry>> {
+        if entry.is_verified_at(self.validity.checkpoint()) { Some(entry) } else { self.verify(key, entry) }
+    }
+
+    /// Whether [`if_shown`](Self::if_shown) returns this very entry.
+    pub(crate) fn is_shown(&self, key: KeyRef<'_>, entry: &Arc<Entry>) -> bool {
+        self.if_shown(key, Arc::clone(entry)).is_some_and(|shown| Arc::ptr_eq(&shown, entry))
+    }
+
+    /// The slow part of [`if_shown`](Self::if_shown). Returns a newer entry if the key has got one meanwhile.
+    #[inline(never)]
+    fn verify(&self, key: KeyRef<'_>, mut entry: Arc<Entry>) -> Option<Arc<Entry>> {
+        loop {
+            let checkpoint = self.validity.checkpoint();
+            if self.is_hidden(key, &entry) || !self.validity.is_valid(&entry) {
+                return None;
+            }
+            // A write may have removed the entry and closed its window since the look-up.
+            let may_be_removed = self.windows.closed_at() != 0
+                && !self.memory.surely_has(&entry)
+                && !planted(PlantedBug::ShownAfterRemoval);
+            if may_be_removed {
+                let stored = self.memory.peek(key)?;
+                if !Arc::ptr_eq(&stored, &entry) {
+                    entry = stored;
+                    continue;
+                }
+            }
+            entry.record_verified(checkpoint);
+            return Some(entry);
+        }
+    }
+
+    /// As [`if_shown`](Self::if_shown), for a thread-local hit. That lacks its key, so in doubt the answer is
+    /// no, and the call asks the store.
+    #[allow(clippy::inline_always, reason = "each hit calls it")]
+    #[inline(always)]
+    pub(super) fn is_surely_shown(&self, entry: &Entry) -> bool {
+        let checkpoint = self.validity.checkpoint();
+        entry.is_verified_at(checkpoint) || self.verify_without_key(entry, checkpoint)
+    }
+
+    #[inline(never)]
+    fn verify_without_key(&self, entry: &Entry, checkpoint: u64) -> bool {
+        let mut others = entry.dependencies().into_iter().flat_map(|all| all.others());
+        let may_be_hidden = self.windows.may_hide(None, entry)
+            || others.any(|table| OpenWindows::of(table).may_hide(None, entry));
+        let is_shown = !may_be_hidden && self.validity.is_valid(entry) && !entry.holders.is_removed();
+        if is_shown {
+            entry.record_verified(checkpoint);
+        }
+        is_shown
+    }
+}

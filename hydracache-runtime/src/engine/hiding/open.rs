@@ -1,0 +1,217 @@
+//! [`OpenWindows`]: the running writes of one cache.
+//!
+//! Each write makes all entries of its cache check again. So that these checks take no lock, the names of the
+//! targets are also counted in *stripes*, by their hash.
+
+use std::panic::Location;
+use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering};
+
+use xxhash_rust::xxh3::xxh3_64;
+
+use crate::base::fault_injection::{PlantedBug, planted};
+use crate::base::sync::{Arc, PlainMutex};
+use crate::base::time::clock::Tick;
+use crate::dependency::{Dependencies, KeyVersionTable, Kind};
+use crate::engine::{Engine, Target, Write};
+use crate::entry::Entry;
+use crate::key::tag::EntryTags;
+use crate::key::zones::without_zones;
+use crate::key::{Key, stored, without_version};
+
+const STRIPES: usize = 256;
+
+/// What reports say of a write that hides an entry.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct HidingWrite {
+    /// The attribute, or the call that has added the target to a transaction.
+    pub(crate) place: &'static Location<'static>,
+    /// By the clock of the cache in which it hides.
+    pub(crate) since: Tick,
+}
+
+/// The caches that were first used during a write, and have taken over its window. `None` once it is closed.
+pub(super) type Adopters = PlainMutex<Option<Vec<Arc<Engine>>>>;
+
+/// A window in one cache.
+#[derive(Debug, Clone)]
+pub(super) struct Hider {
+    pub(super) targets: Arc<Write>,
+    pub(super) write: HidingWrite,
+    /// A write with several caches is reported only in the first.
+    pub(super) is_reported_here: bool,
+    pub(super) adopters: Option<Arc<Adopters>>,
+}
+
+/// The counts change only under the lock of `all`.
+#[derive(Debug)]
+pub(in crate::engine) struct OpenWindows {
+    /// Copied on a change if a call remembers it.
+    all: PlainMutex<Arc<Vec<Hider>>>,
+    count: AtomicU32,
+    /// The windows whose targets are not in the stripes.
+    wide: AtomicU32,
+    /// The targets in the stripes that are keys.
+    keys: AtomicU32,
+    stripes: [AtomicU32; STRIPES],
+    /// The sequence number when a window was last closed; 0 if none was.
+    closed_at: AtomicU64,
+    /// A write in another cache has hidden an entry of this one, at some time.
+    was_hidden_by_other_cache: AtomicBool,
+}
+
+impl Default for OpenWindows {
+    fn default() -> Self {
+        Self {
+            all: PlainMutex::default(),
+            count: 0.into(),
+            wide: 0.into(),
+            keys: 0.into(),
+            stripes: [const { AtomicU32::new(0) }; STRIPES],
+            closed_at: 0.into(),
+            was_hidden_by_other_cache: false.into(),
+        }
+    }
+}
+
+/// Changes a count. `Release`: a reader that sees it fall also sees the invalidations of the write.
+fn add(count: &AtomicU32, change: i32) {
+    count.store(count.load(Ordering::Relaxed).wrapping_add_signed(change), Ordering::Release);
+}
+
+#[inline]
+fn is_set(count: &AtomicU32) -> bool {
+    count.load(Ordering::Acquire) != 0
+}
+
+impl OpenWindows {
+    /// The windows of the cache that has this table.
+    pub(super) fn of(table: &KeyVersionTable) -> &Self {
+        table.windows.downcast_ref().expect("the engine creates each table")
+    }
+
+    pub(super) fn open(&self, hider: Hider) {
+        let mut all = self.all.lock();
+        self.count_targets(&hider.targets, 1);
+        Arc::make_mut(&mut all).push(hider);
+    }
+
+    /// `seq` is a sequence number from after the invalidations of the write.
+    pub(super) fn close(&self, targets: &Arc<Write>, seq: u64) {
+        let mut all = self.all.lock();
+        let Some(at) = all.iter().rposition(|hider| Arc::ptr_eq(&hider.targets, targets)) else { return };
+        self.closed_at.store(seq.max(self.closed_at()), Ordering::Release);
+        self.count_targets(targets, -1);
+        Arc::make_mut(&mut all).swap_remove(at);
+    }
+
+    fn count_targets(&self, targets: &Write, change: i32) {
+        match targets.few_names() {
+            Some(names) => {
+                for (target, name) in names {
+                    add(self.stripe(name), change);
+                    if let Target::Keys(_) = target {
+                        add(&self.keys, change);
+                    }
+                }
+            }
+            None => add(&self.wide, change),
+        }
+        add(&self.count, change);
+    }
+
+    fn stripe(&self, name: &str) -> &AtomicU32 {
+        &self.stripes[(xxh3_64(name.as_bytes()) >> 32) as usize % STRIPES]
+    }
+
+    #[inline]
+    pub(super) fn closed_at(&self) -> u64 {
+        self.closed_at.load(Ordering::Acquire)
+    }
+
+    pub(super) fn record_hidden_by_other_cache(&self) {
+        self.was_hidden_by_other_cache.store(true, Ordering::Relaxed);
+    }
+
+    /// A quick test that spares most misses a look for a hidden entry. No guarantee relies on it.
+    #[inline]
+    pub(in crate::engine) fn is_worth_a_look(&self) -> bool {
+        is_set(&self.count) || self.was_hidden_by_other_cache.load(Ordering::Relaxed)
+    }
+
+    /// `false` if no window hides the entry. Takes no lock.
+    #[inline]
+    pub(super) fn may_hide(&self, key: Option<Key<'_>>, entry: &Entry) -> bool {
+        is_set(&self.count) && self.is_in_stripes(key, entry)
+    }
+
+    #[inline(never)]
+    fn is_in_stripes(&self, key: Option<Key<'_>>, entry: &Entry) -> bool {
+        let has_key = |key: Key<'_>| self.has_name(Kind::Key, &without_version(key.as_str()));
+        is_set(&self.wide)
+            || (is_set(&self.keys) && key.is_none_or(has_key))
+            || entry.tags.names().any(|tag| self.has_name(Kind::Tag, tag))
+            || entry.dependencies().is_some_and(|all| all.any(|kind, text| self.has_name(kind, text)))
+    }
+
+    fn has_name(&self, kind: Kind, text: &str) -> bool {
+        match kind {
+            Kind::Tag => is_set(self.stripe(text)),
+            Kind::Key | Kind::RewrittenKey if is_set(&self.keys) => {
+                // A key is invalidated by itself, and by each of its prefixes that ends at a `:`. Of a long
+                // key only the head is stored.
+                let key = without_zones(text);
+                let mut ends = key.match_indices(':').map(|(at, _)| at).chain([key.len()]);
+                ends.any(|end| is_set(self.stripe(&key[..end]))) || stored::head_of(&key).is_some()
+            }
+            Kind::Key | Kind::RewrittenKey | Kind::Flush | Kind::Namespace => false,
+            Kind::KeyPrefix | Kind::TagPrefix | Kind::AnyTag | Kind::Anything => true,
+        }
+    }
+
+    /// A write that hides the entry.
+    #[inline]
+    pub(super) fn find(&self, key: Key<'_>, entry: &Entry) -> Option<HidingWrite> {
+        if self.may_hide(Some(key), entry) { self.search(key, entry) } else { None }
+    }
+
+    #[cold]
+    fn search(&self, key: Key<'_>, entry: &Entry) -> Option<HidingWrite> {
+        let inner = entry.dependencies().filter(|_| !planted(PlantedBug::OuterValueIsNotHidden));
+        let hides =
+            |hider: &&Hider| hider.targets.reaches(key.as_str(), &entry.tags, inner.map(|all| &**all));
+        self.all.lock().iter().find(hides).map(|hider| hider.write)
+    }
+
+    pub(super) fn snapshot(&self) -> Hiders {
+        let all = is_set(&self.count).then(|| Arc::clone(&self.all.lock()));
+        // In this order, so that a window is in the list, or was closed before this number.
+        Hiders { all, closed_at: self.closed_at() }
+    }
+}
+
+/// The writes that were hiding something in a cache at some moment.
+#[derive(Debug, Default)]
+pub(crate) struct Hiders {
+    all: Option<Arc<Vec<Hider>>>,
+    /// The writes that had ended before have no invalidation after this sequence number.
+    pub(crate) closed_at: u64,
+}
+
+impl Hiders {
+    pub(super) fn iter(&self) -> impl Iterator<Item = &Hider> {
+        self.all.iter().flat_map(|all| all.iter())
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.iter().next().is_none()
+    }
+
+    /// Whether one of them hides a value with this key, these tags or these dependencies.
+    pub(crate) fn reach(&self, key: &str, tags: &EntryTags, dependencies: Option<&Dependencies>) -> bool {
+        self.iter().any(|hider| hider.targets.reaches(key, tags, dependencies))
+    }
+
+    pub(crate) fn reach_name(&self, kind: Kind, text: &str) -> bool {
+        self.iter().any(|hider| hider.targets.reaches_name(kind, text))
+    }
+}

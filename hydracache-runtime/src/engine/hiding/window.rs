@@ -1,0 +1,92 @@
+//! [`Window`]: the time in which a write hides its targets.
+
+use std::panic::Location;
+use std::sync::atomic::{Ordering, fence};
+
+use smallvec::SmallVec;
+
+use super::open::{Adopters, Hider, HidingWrite};
+use crate::base::fault_injection::{PlantedBug, planted};
+use crate::base::sync::{Arc, PlainMutex};
+use crate::engine::{Engine, Write};
+
+/// Hides the targets of a write. Drop it after they are invalidated.
+#[derive(Debug)]
+#[must_use = "it hides until it is dropped"]
+pub(crate) struct Window {
+    targets: Arc<Write>,
+    place: &'static Location<'static>,
+    caches: SmallVec<[Arc<Engine>; 1]>,
+    adopters: Option<Arc<Adopters>>,
+}
+
+impl Window {
+    /// A window that is open in no cache yet. `can_be_adopted`: see [`Engine::adopt_windows`].
+    pub(crate) fn new(targets: Arc<Write>, place: &'static Location<'static>, can_be_adopted: bool) -> Self {
+        let adopters = can_be_adopted.then(|| Arc::new(PlainMutex::new(Some(Vec::new()))));
+        Self { targets, place, caches: SmallVec::new(), adopters }
+    }
+
+    /// Hides the targets in this cache too.
+    pub(crate) fn open_in(&mut self, cache: &Arc<Engine>) {
+        if self.caches.iter().any(|known| Arc::ptr_eq(known, cache)) || planted(PlantedBug::NothingIsHidden) {
+            return;
+        }
+        let is_reported_here = self.caches.is_empty();
+        self.caches.push(Arc::clone(cache));
+        cache.windows.open(Hider {
+            targets: Arc::clone(&self.targets),
+            write: HidingWrite { place: self.place, since: cache.coarse_now() },
+            is_reported_here,
+            adopters: self.adopters.clone(),
+        });
+        cache.announce_window();
+    }
+}
+
+impl Drop for Window {
+    fn drop(&mut self) {
+        // A model that has failed must take no more steps.
+        if cfg!(hydracache_shuttle) && std::thread::panicking() {
+            return;
+        }
+        let adopters = self.adopters.as_ref().and_then(|adopters| adopters.lock().take());
+        for cache in self.caches.iter().chain(adopters.iter().flatten()) {
+            cache.windows.close(&self.targets, cache.validity.seq());
+        }
+    }
+}
+
+impl Engine {
+    /// Makes hits check their entries again, here and in the caches that have read this one. Call it after
+    /// the window is listed: a reader that has the new checkpoint then finds it.
+    fn announce_window(&self) {
+        if planted(PlantedBug::WindowKeepsCheckpoint) {
+            return;
+        }
+        self.validity.check_again();
+        // Pairs with the fence in `begin_read_in_frame`: either this sees the table that a reader has just
+        // created, or that reader sees the window.
+        fence(Ordering::SeqCst);
+        if let Some(version_table) = self.version_table.get() {
+            version_table.tell_dependents();
+        }
+    }
+
+    /// Takes over those windows of `other` whose tags also concern a cache that is used for the first time.
+    pub(crate) fn adopt_windows(self: &Arc<Self>, other: &Self) {
+        let hiders = other.hiders();
+        for hider in hiders.iter() {
+            let Some(adopters) = &hider.adopters else { continue };
+            // Under this lock, so that the write closes the window only after it is open here.
+            if let Some(adopters) = adopters.lock().as_mut() {
+                adopters.push(Arc::clone(self));
+                let write = HidingWrite { since: self.now(), ..hider.write };
+                self.windows.open(Hider { write, is_reported_here: false, ..hider.clone() });
+            }
+        }
+        if !hiders.is_empty() {
+            self.announce_window();
+        }
+    }
+}

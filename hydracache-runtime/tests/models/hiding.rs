@@ -1,0 +1,124 @@
+//! Models of running writes: no read returns a value that is older than a commit before its start.
+
+use std::convert::Infallible;
+use std::sync::Arc;
+
+use hydracache_runtime::codegen::{CacheChoice, Guard, pending_tag};
+use hydracache_runtime::{CacheInvalidation, CacheOptions, CommitList, Eviction, HydraCache, Runtime};
+use shuttle::future::block_on;
+
+use crate::support::function::declared_tag;
+use crate::support::source::Row;
+use crate::world::{Entrance, World, join};
+
+type Role<R = ()> = fn(&Arc<World>) -> R;
+
+/// From here on, the checker accepts no older row.
+fn commit(world: &World) {
+    world.acknowledge(world.bump());
+}
+
+/// The guard of `#[invalidates]`, after a body that has committed.
+fn after_body(world: &World) -> Guard {
+    let runtime = Runtime::builder().cache(world.cache.clone()).build().unwrap();
+    let tag = declared_tag(1).into();
+    let mut guard =
+        Guard::new([runtime.sync_scope(|| pending_tag(CacheChoice::Expression, Some(&world.cache), &tag))]);
+    guard.targets(&[], &[]).run(|| commit(world));
+    guard
+}
+
+fn annotated(world: &Arc<World>) {
+    drop(after_body(world).apply([]));
+}
+
+fn cancelled(world: &Arc<World>) {
+    drop(after_body(world));
+}
+
+fn transaction_with_a_key(world: &Arc<World>) {
+    let list = CommitList::new();
+    list.add(&world.cache, CacheInvalidation::Key(world.key()));
+    commit(world);
+    list.commit().fire();
+}
+
+fn single(world: &Arc<World>) -> Option<Row> {
+    Some(world.load())
+}
+
+fn without_loader(world: &Arc<World>) -> Option<Row> {
+    world.get()
+}
+
+fn page_in(cache: &HydraCache, world: &Arc<World>) -> Option<Row> {
+    let world = Arc::clone(world);
+    let load = || async move { world.call(world.slow_read()).await };
+    block_on(cache.get_or_insert_with("page", CacheOptions::new(), load)).ok()
+}
+
+fn nested(world: &Arc<World>) -> Option<Row> {
+    page_in(&world.cache, world)
+}
+
+fn bulk(world: &Arc<World>) -> Option<Row> {
+    let source = Arc::clone(world);
+    let load = move |keys: Vec<String>| {
+        let row = source.slow_read();
+        async move {
+            let row = row.await;
+            Ok::<_, Infallible>(keys.into_iter().map(|key| (key, row)).collect::<Vec<_>>())
+        }
+    };
+    let keys = ["one", "other"].map(str::to_owned);
+    block_on(world.cache.get_many_or_load(keys, World::tags(), load)).unwrap().remove("one")
+}
+
+/// Two readers race one write. If the cache `is_warm`, it has the old row.
+fn race(
+    entrance: Entrance,
+    is_warm: bool,
+    write: Role,
+    read: Role<Option<Row>>,
+) -> impl Fn() + Send + Sync + 'static {
+    move || {
+        let world = World::new(entrance, Eviction::default());
+        if is_warm {
+            world.load();
+            read(&world);
+        }
+        let reader = move |world: &Arc<World>| (0..2).for_each(|_| world.ask(|_| read(world)));
+        join([world.spawn(write), world.spawn(reader), world.spawn(reader)]);
+        world.ask(|_| read(&world));
+    }
+}
+
+/// The page is in another cache than its row.
+fn across_caches() {
+    let world = World::new(Entrance::Typed, Eviction::default());
+    let pages = HydraCache::local().max_capacity(64).clock(world.clock.clone()).build();
+    (0..2).for_each(|_| _ = page_in(&pages, &world));
+    let reader = move |world: &Arc<World>| (0..2).for_each(|_| world.ask(|_| page_in(&pages, world)));
+    join([world.spawn(annotated), world.spawn(reader.clone()), world.spawn(reader)]);
+}
+
+hold! {
+    a_hit_is_not_older_than_a_commit: race(Entrance::Function, true, annotated, single);
+    nor_is_a_joined_load: race(Entrance::Typed, false, annotated, single);
+    nor_is_a_blocking_call: race(Entrance::Blocking, false, transaction_with_a_key, single);
+    nor_is_a_read_without_a_loader: race(Entrance::Typed, true, transaction_with_a_key, without_loader);
+    nor_is_a_nested_call: race(Entrance::Typed, true, transaction_with_a_key, nested);
+    nor_is_one_in_another_cache: across_caches;
+    nor_is_a_bulk_call: race(Entrance::Typed, true, annotated, bulk);
+    nor_is_a_read_after_a_cancelled_write: race(Entrance::Typed, true, cancelled, single);
+}
+
+notice! {
+    a_hit_that_stays_verified: WindowKeepsCheckpoint, race(Entrance::Function, true, annotated, single);
+    a_window_that_closes_early: WindowClosesEarly, race(Entrance::Typed, true, annotated, without_loader);
+    a_blocking_waiter_that_takes_a_hidden_value: WaiterTakesHidden, race(Entrance::Blocking, false, transaction_with_a_key, single);
+    an_entry_that_was_removed_meanwhile: ShownAfterRemoval, race(Entrance::Typed, true, transaction_with_a_key, without_loader);
+    an_outer_value_that_is_shown: OuterValueIsNotHidden, across_caches;
+    a_bulk_call_that_takes_a_hidden_value: MissTakesHidden, race(Entrance::Typed, true, annotated, bulk);
+    a_cancelled_write_that_shows_early: CancelledWriteShowsEarly, race(Entrance::Typed, true, cancelled, without_loader);
+}

@@ -1,0 +1,99 @@
+//! The body of a write changes a `&mut` argument that a target uses.
+
+use std::future::pending;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+
+use futures_util::FutureExt as _;
+use hydracache::prelude::*;
+use hydracache::writes::CommitList;
+
+use crate::support::{Down, isolated_sync};
+
+#[cached(tags = ["squad:{id}"])]
+fn squad(id: u64) -> u64 {
+    id
+}
+
+/// Which of the squads 1 to 3 a write invalidates that moves a player from the first to the second.
+fn invalidated_by<R>(write: impl FnOnce(&mut Player) -> R) -> Vec<u64> {
+    isolated_sync(|| {
+        (1..=3).for_each(|id| _ = squad(id));
+        _ = catch_unwind(AssertUnwindSafe(|| write(&mut Player { squad: 1 })));
+        (1..=3).filter(|id| squad::peek(*id).is_none()).collect()
+    })
+}
+
+#[derive(Debug)]
+struct Player {
+    squad: u64,
+}
+
+impl Player {
+    #[invalidates(tags = ["squad:{self.squad}"])]
+    async fn move_on(&mut self, end: impl Future<Output = Result<(), Down>>) -> Result<(), Down> {
+        self.squad += 1;
+        end.await
+    }
+
+    #[invalidates(tags = ["squad:{self.squad}"])]
+    fn lend(&mut self) -> &u64 {
+        self.squad += 1;
+        &self.squad
+    }
+
+    #[invalidates(squad(self.squad), at = commit(list))]
+    fn commit(&mut self, list: &CommitList) {
+        self.squad += 1;
+        list.commit().fire();
+    }
+
+    #[cache_put(squad(self.squad) = 9)]
+    fn put(&mut self, step: fn(&mut Self)) {
+        step(self);
+    }
+}
+
+#[test]
+fn the_old_and_the_new_target_are_invalidated_however_the_body_ends() {
+    assert_eq!(invalidated_by(|player| player.move_on(async { Ok(()) }).now_or_never()), [1, 2]);
+    assert_eq!(invalidated_by(|player| player.move_on(async { Err(Down) }).now_or_never()), [1, 2]);
+    assert_eq!(invalidated_by(|player| player.move_on(async { panic!("late") }).now_or_never()), [1, 2]);
+    assert_eq!(invalidated_by(|player| player.move_on(pending()).now_or_never()), [1, 2]);
+    assert_eq!(invalidated_by(|player| player.commit(&CommitList::new())), [1, 2]);
+}
+
+#[test]
+fn a_loop_and_other_arguments_work_too() {
+    #[invalidates(for one in all.iter() { tags = ["{kind}:{one.squad}"] })]
+    fn move_all(kind: String, all: &mut [Player]) -> String {
+        for one in all.iter_mut() {
+            one.squad += 1;
+        }
+        kind
+    }
+    assert_eq!(invalidated_by(|player| move_all("squad".to_owned(), std::slice::from_mut(player))), [1, 2]);
+}
+
+#[test]
+fn all_that_the_target_could_name_is_invalidated_if_it_cannot_be_evaluated_again() {
+    struct NoClone(u64);
+    #[invalidates(squad(player.squad + offset.0))]
+    fn consuming(player: &mut Player, offset: NoClone) -> NoClone {
+        player.squad += 1;
+        offset
+    }
+    assert_eq!(invalidated_by(|player| *player.lend()), [1, 2, 3]);
+    assert_eq!(invalidated_by(|player| consuming(player, NoClone(0))), [1, 2, 3]);
+}
+
+#[test]
+fn a_value_is_put_only_if_its_key_stays() {
+    assert_eq!(invalidated_by(|player| player.put(|player| player.squad += 1)), [1, 2]);
+    assert_eq!(invalidated_by(|player| player.put(|_| ())), [0_u64; 0]);
+}
+
+#[test]
+fn the_future_stays_send() {
+    fn is_send(_: impl Send) {}
+    is_send(Player { squad: 1 }.move_on(pending()));
+}
