@@ -33,8 +33,9 @@ fn application() -> Router {
 
 #[tokio::main]
 async fn main() -> io::Result<()> {
-    // Everything annotated is listed, without registration.
-    let actuator = HydraCacheActuator::discover().routes();
+    // Everything annotated is listed, without registration. Only this computer reaches the port, so the page
+    // may show keys.
+    let actuator = HydraCacheActuator::discover().show_keys().routes();
     let application = application().nest_service("/actuator/hydracache", actuator);
 
     let port = std::env::args().nth(1).map_or(8080, |port| port.parse().expect("the argument is a port"));

@@ -78,8 +78,9 @@ async fn serve(cluster: &Arc<HydraCluster>, ip: IpAddr) -> Result<()> {
             get(move |node: State<Arc<HydraCluster>>| async move { status(is_off || node.is_ready()) }),
         )
         .with_state(Arc::clone(cluster));
-    let actuator =
-        Router::new().nest_service("/actuator/hydracache", HydraCacheActuator::discover().routes());
+    // The network policy keeps its port private, so it may show keys and errors.
+    let actuator = HydraCacheActuator::discover().show_keys().routes();
+    let actuator = Router::new().nest_service("/actuator/hydracache", actuator);
     // The actuator first, so that it answers when the pod is ready.
     let operators = bind(ip, ACTUATOR_PORT).await?;
     let (operators, public) = (actuator::serve(operators, actuator, pending()), listen(ip, routes));

@@ -62,8 +62,9 @@ async fn set_price(prices: &Prices, product: &'static str, cents: u32) {
 async fn main() -> Result<(), Box<dyn Error>> {
     let port = std::env::args().nth(1).map(|port| port.parse::<u16>());
     let port = port.transpose().map_err(|_| "the argument must be a port, such as 8080")?;
-    // The actuator explains what happens from here on.
-    let routes = Router::new().nest_service("/actuator/hydracache", HydraCacheActuator::discover().routes());
+    // The actuator explains what happens from here on. Its port is private, so it may show keys.
+    let actuator = HydraCacheActuator::discover().show_keys().routes();
+    let routes = Router::new().nest_service("/actuator/hydracache", actuator);
     visit().await;
     if let Some(port) = port {
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, port)).await?;

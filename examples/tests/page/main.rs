@@ -181,6 +181,12 @@ async fn the_page_names_the_most_wasteful_function_and_its_cure_works() {
         browser.until(&format!("{problem}?.includes('airports.rank')")).await;
         let found = browser.value(&format!("{problem}.match(/HYDRACACHE_\\w+=\\w+/)[0]")).await;
         cure = found.as_str().unwrap().to_owned();
+        browser.resize(390, 900).await;
+        // The last part of the variable stays on one line with its value.
+        let lines = "const range = new Range(); range.selectNodeContents([...document.querySelectorAll('.cure code')]
+            .find((code) => code.textContent.includes('TTL=')).lastChild); return range.getClientRects().length";
+        assert_eq!(browser.run(lines).await, 1);
+        browser.resize(1440, 1000).await;
         browser.gather_traffic_for_picture().await;
         browser.keep_picture("overview").await;
     })

@@ -23,7 +23,7 @@ async fn a_key_is_explained_and_removed() {
         browser.until("!document.querySelector('dialog[open]')").await;
         browser.click("Invalidate this key…").await;
         browser.click("Invalidate this key").await;
-        browser.until_message("Done: invalidate this key").await;
+        browser.until_message("Invalidated the key.").await;
         browser.show("activity").await;
         browser.until("document.querySelector('main').textContent.includes('a visitor')").await;
     })
@@ -40,7 +40,7 @@ async fn a_function_is_bypassed_refreshed_and_invalidated() {
             .until("/^Refresh \\d+ entr/.test(document.querySelector('dialog button.solid')?.textContent)")
             .await;
         browser.run("document.querySelector('dialog button.solid').click()").await;
-        browser.until_message("Done: refresh").await;
+        browser.until_message("Expired").await;
         bypass(browser).await;
         browser.until("document.querySelector('.title .badge')?.textContent === 'bypassed'").await;
         browser.click("Use the cache again…").await;
@@ -49,7 +49,7 @@ async fn a_function_is_bypassed_refreshed_and_invalidated() {
         browser.click("Invalidate entries…").await;
         browser.until("document.querySelector('dialog button.danger')").await;
         browser.run("document.querySelector('dialog button.danger').click()").await;
-        browser.until_message("Done: invalidate").await;
+        browser.until_message("Invalidated").await;
     })
     .await;
 }
@@ -65,11 +65,11 @@ async fn a_message_does_not_end_with_the_one_before_it() {
         browser.hold_messages().await;
         browser.show("functions/airports.nearby").await;
         bypass(browser).await;
-        browser.until_message("Done: bypass").await;
+        browser.until_message("The cache is bypassed").await;
         browser.click("Use the cache again…").await;
         browser.click("Use the cache").await;
-        browser.until_message("Done: use the cache").await;
-        assert_eq!(browser.message_after_timer(0).await, "Done: use the cache");
+        browser.until_message("The cache is used again.").await;
+        assert_eq!(browser.message_after_timer(0).await, "The cache is used again.");
         assert_eq!(browser.message_after_timer(1).await, "");
     })
     .await;
@@ -84,12 +84,12 @@ const FAILS_AFTER_THE_DRY_RUN: &str = "
 #[tokio::test]
 async fn a_write_that_fails_shows_the_reason() {
     airports::test(async |browser| {
-        browser.hold_messages().await;
         browser.show("functions/airports.nearby").await;
         browser.run(FAILS_AFTER_THE_DRY_RUN).await;
         bypass(browser).await;
-        let message = browser.until_message("").await;
-        assert!(message.starts_with("That failed") && message.contains("airports.gone"), "{message}");
+        browser
+            .until("/That failed[^]*airports.gone/.test(document.querySelector('dialog[open]').innerText)")
+            .await;
         assert!(browser.console().await.concat().contains("404"));
     })
     .await;
@@ -115,7 +115,7 @@ async fn a_late_answer_does_not_confirm_the_next_write() {
         browser.click("Invalidate entries…").await;
         browser.until("document.querySelector('dialog[open] button.danger')").await;
         browser.run("window.answer()").await;
-        assert_eq!(browser.until_message("").await, "Done: bypass for 10 minutes");
+        assert_eq!(browser.until_message("").await, "The cache is bypassed for 10 minutes.");
     })
     .await;
 }

@@ -59,11 +59,6 @@ impl Histogram {
         Self(self.0.iter().zip(&earlier.0).map(|(now, then)| now.saturating_sub(*then)).collect())
     }
 
-    /// Adds a duration several times.
-    pub(crate) fn add_many(&mut self, nanos: u64, times: u64) {
-        self.0[bucket(nanos)] += times;
-    }
-
     /// The middle of each bucket in nanoseconds, with its count.
     pub(crate) fn middles(&self) -> impl Iterator<Item = (f64, u64)> {
         self.0.iter().enumerate().map(|(at, count)| (middle(at), *count))
@@ -136,7 +131,7 @@ mod tests {
     fn a_percentile_is_off_by_at_most_an_eighth() {
         for nanos in (64..1 << 41).step_by(7_777_777_777).chain([64, 65, 100, 1_000, 123_456, 1 << 20]) {
             let mut one = Histogram::default();
-            one.add_many(nanos, 1);
+            one.0[bucket(nanos)] += 1;
             #[allow(clippy::cast_precision_loss, reason = "below 2^53")]
             let (exact, found) = (nanos as f64, one.percentile(0.5).expect("not empty"));
             assert!((found - exact).abs() <= exact / 8.0, "{nanos}: {found}");

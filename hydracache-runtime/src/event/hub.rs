@@ -35,6 +35,7 @@ struct State {
     inboxes: Vec<Arc<Inbox>>,
     /// See [`EventHub::sample_below`].
     threshold: u32,
+    is_logged: bool,
     published: u64,
     missed: u64,
 }
@@ -67,6 +68,13 @@ impl EventHub {
     pub(crate) fn sample_below(&self, threshold: u32) {
         let mut state = self.shared.state.lock();
         state.threshold = threshold;
+        self.shared.record_watched(&state);
+    }
+
+    /// Says whether the log wants a line for each read.
+    pub(crate) fn log_reads(&self, is_logged: bool) {
+        let mut state = self.shared.state.lock();
+        state.is_logged = is_logged;
         self.shared.record_watched(&state);
     }
 
@@ -129,7 +137,7 @@ impl Shared {
     fn record_watched(&self, state: &State) {
         let wanted =
             state.inboxes.iter().fold(Kinds::NONE, |wanted, inbox| wanted.or(inbox.filter().kinds()));
-        self.watch.set(wanted, state.threshold);
+        self.watch.set(wanted, state.threshold, state.is_logged);
     }
 
     /// Numbers an event and delivers it to the subscribers whose filter accepts it.

@@ -50,7 +50,7 @@ pub(crate) struct LoadFailure {
 }
 
 impl Profile {
-    /// Counts a miss. `unused` is the time since the last load, if the value has expired.
+    /// Counts a miss. `unused` is the time since the last load, if that is known.
     pub(crate) fn missed(&self, reason: MissReason, unused: Option<u64>) {
         self.misses.add(reason);
         if let Some(unused) = unused {
@@ -63,7 +63,7 @@ impl Profile {
         self.misses.counts()
     }
 
-    /// The sum over all expired misses of the time since the last load, in nanoseconds.
+    /// The sum over all misses of the time since the last load, in nanoseconds.
     pub(crate) fn unused(&self) -> u64 {
         self.unused.load(Ordering::Relaxed)
     }

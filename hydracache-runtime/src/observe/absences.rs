@@ -3,7 +3,7 @@
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use crate::base::time::clock::Tick;
+use crate::base::time::clock::{Tick, nanos};
 use crate::event::MissReason;
 
 /// The fewest slots: 32 KiB.
@@ -15,8 +15,11 @@ const MAX_SLOTS: usize = 1 << 19;
 /// The slots of a group. With one slot for each key, even a few keys would often displace each other.
 const WAYS: usize = 4;
 
-/// Seconds are stored in 28 bits, enough for eight years.
-const SECOND_BITS: u32 = 28;
+/// The unit of times in nanoseconds. With whole seconds, a key that is used each second would seem rarer.
+const STEP: u64 = 10_000_000;
+
+/// Times are stored in 28 bits, so they repeat after 31 days.
+const TIME_BITS: u32 = 28;
 
 /// A table of keys that left the cache, or whose last load stored nothing.
 ///
@@ -24,7 +27,7 @@ const SECOND_BITS: u32 = 28;
 /// one wins. A forgotten key counts as never requested.
 #[derive(Debug)]
 pub(crate) struct Absences {
-    /// A slot contains the upper half of the hash, the reason plus one, and the time in seconds. 0 is empty.
+    /// A slot contains the upper half of the hash, the reason plus one, and the time. 0 is empty.
     slots: Box<[AtomicU64]>,
 }
 
@@ -32,9 +35,17 @@ pub(crate) struct Absences {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Absence {
     pub(crate) reason: MissReason,
-    /// For an expired value the start of its load, otherwise the moment in which the key became absent. In
-    /// whole seconds.
+    /// For a removed value the start of its load, otherwise the moment in which the key became absent.
+    /// Rounded down to a [`STEP`].
     pub(crate) at: Tick,
+}
+
+impl Absence {
+    /// Whether [`at`](Self::at) is this time, rounded down.
+    #[cfg(feature = "insight")]
+    pub(crate) fn is_at(self, time: Tick) -> bool {
+        steps(self.at) == steps(time)
+    }
 }
 
 impl Absences {
@@ -49,9 +60,9 @@ impl Absences {
     ///
     /// A slot is one word, so `Relaxed` is enough. Two threads that race lose at most the reason of a miss.
     pub(crate) fn record(&self, hash: u64, absence: Absence) {
-        let seconds = absence.at.on_clock().as_secs() % (1 << SECOND_BITS);
+        let time = steps(absence.at) % (1 << TIME_BITS);
         let reason = absence.reason as u64 + 1;
-        let packed = hash >> 32 << 32 | reason << SECOND_BITS | seconds;
+        let packed = hash >> 32 << 32 | reason << TIME_BITS | time;
         let group = self.group(hash);
         let own_or_free = match self.slot(hash) {
             Some(own) => Some(own),
@@ -62,15 +73,16 @@ impl Absences {
     }
 
     /// Why the key is absent, if the table knows.
-    pub(crate) fn get(&self, hash: u64) -> Option<Absence> {
+    pub(crate) fn get(&self, hash: u64, now: Tick) -> Option<Absence> {
         let slot = self.slot(hash)?.load(Ordering::Relaxed);
         // Another key may have taken the slot since it was found.
         if slot >> 32 != hash >> 32 {
             return None;
         }
-        let reason = (slot >> SECOND_BITS) as usize % 16;
+        let reason = (slot >> TIME_BITS) as usize % 16;
         let reason = *MissReason::ALL.get(reason.checked_sub(1)?)?;
-        Some(Absence { reason, at: Tick::at(Duration::from_secs(slot % (1 << SECOND_BITS))) })
+        let age = steps(now).wrapping_sub(slot) % (1 << TIME_BITS);
+        Some(Absence { reason, at: Tick::at(Duration::from_nanos(steps(now).saturating_sub(age) * STEP)) })
     }
 
     /// Records that the key is in the cache again.
@@ -93,6 +105,10 @@ impl Absences {
     }
 }
 
+fn steps(time: Tick) -> u64 {
+    nanos(time.on_clock()) / STEP
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -104,19 +120,28 @@ mod tests {
     #[test]
     fn a_key_has_its_latest_reason_until_it_is_stored_again() {
         let absences = Absences::new(10);
+        let now = Tick::at(Duration::from_secs(100));
         let (hash, other) = (0x1234_5678_9abc_def0, 0x1234_0000_9abc_def0);
-        assert_eq!(absences.get(hash), None);
+        assert_eq!(absences.get(hash, now), None);
         for reason in MissReason::ALL {
             absences.record(hash, absence(reason, 77));
-            assert_eq!(absences.get(hash), Some(absence(reason, 77)));
+            assert_eq!(absences.get(hash, now), Some(absence(reason, 77)));
         }
-        assert_eq!(absences.get(other), None, "another key of the same slot");
+        assert_eq!(absences.get(other, now), None, "another key of the same slot");
         absences.record(other, absence(MissReason::Expired, 1));
-        assert!(absences.get(hash).is_some() && absences.get(other).is_some());
+        assert!(absences.get(hash, now).is_some() && absences.get(other, now).is_some());
         absences.clear(other);
-        assert!(absences.get(hash).is_some());
+        assert!(absences.get(hash, now).is_some());
         absences.clear(hash);
-        assert_eq!(absences.get(hash), None);
+        assert_eq!(absences.get(hash, now), None);
+    }
+
+    #[test]
+    fn a_time_is_right_in_a_process_that_has_run_for_months() {
+        let absences = Absences::new(10);
+        let expired = absence(MissReason::Expired, 100 * 86_400);
+        absences.record(u64::MAX, expired);
+        assert_eq!(absences.get(u64::MAX, expired.at.plus(nanos(Duration::from_hours(240)))), Some(expired));
     }
 
     #[test]

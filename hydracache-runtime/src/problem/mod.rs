@@ -18,6 +18,7 @@
 //! | `finding.rs` | the cause of one case, and its own fix |
 //! | `case.rs` | a problem: a kind, a subject and a finding |
 //! | `list.rs` | the problems of one owner |
+//! | `public.rs` | which problems a reader without a login sees in full |
 //! | `incidents.rs` | when a problem that depends on timing is listed, and when it is withdrawn |
 
 mod case;
@@ -25,6 +26,8 @@ mod finding;
 mod incidents;
 mod kinds;
 mod list;
+#[cfg(feature = "insight")]
+mod public;
 
 pub use case::Problem;
 pub use finding::Finding;

@@ -26,7 +26,7 @@ use super::limits::LONGEST_BODY;
 /// use hydracache::actuator::HydraCacheActuator;
 ///
 /// # let authentication = actix_web::middleware::DefaultHeaders::new;
-/// let page = HydraCacheActuator::discover().actix("/cache");
+/// let page = HydraCacheActuator::discover().show_keys().actix("/cache");
 /// // The page is at `/admin/cache/ui`.
 /// HttpServer::new(move || App::new().service(web::scope("/admin").wrap(authentication()).service(page.clone())));
 /// ```

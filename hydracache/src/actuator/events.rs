@@ -9,10 +9,11 @@ use axum::http::HeaderMap;
 use axum::response::sse::{Event, KeepAlive, Sse};
 use axum::response::{IntoResponse, Response};
 use futures_util::stream;
-use hydracache_runtime::insight::{EventReport, Insight};
+use hydracache_runtime::insight::{Audience, EventReport, Insight};
 use tokio::sync::OwnedSemaphorePermit;
 
 use super::Shared;
+use super::access::Viewer;
 use super::problem::Problem;
 
 /// How many earlier events a new reader gets.
@@ -21,6 +22,7 @@ const EARLIER: usize = 50;
 /// One reader of the events.
 struct Reader {
     insight: Arc<Insight>,
+    audience: Audience,
     /// The id of the latest event that was read.
     last: u64,
     unsent: VecDeque<EventReport>,
@@ -44,7 +46,7 @@ impl Reader {
     }
 
     fn read(&mut self) {
-        self.unsent.extend(self.insight.events_after(self.last));
+        self.unsent.extend(self.insight.events_after(self.last, self.audience));
         self.last = self.unsent.back().map_or(self.last, |event| event.id);
     }
 }
@@ -53,13 +55,16 @@ impl Reader {
 /// send.
 pub(super) async fn stream(
     State(shared): State<Arc<Shared>>,
+    viewer: Viewer,
     headers: HeaderMap,
 ) -> Result<Response, Problem> {
     let last = headers.get("last-event-id").and_then(|id| id.to_str().ok()?.parse().ok());
     let (insight, place) = (Arc::clone(&shared.insight), shared.limits.stream()?);
+    let audience = viewer.audience();
     // An id that this process has not reached is that of another one behind the same address.
-    let last = last.filter(|last: &u64| !insight.events_after(last.saturating_sub(1)).is_empty());
-    let mut reader = Reader { insight, last: last.unwrap_or(0), unsent: VecDeque::new(), _place: place };
+    let last = last.filter(|last: &u64| !insight.events_after(last.saturating_sub(1), audience).is_empty());
+    let mut reader =
+        Reader { insight, audience, last: last.unwrap_or(0), unsent: VecDeque::new(), _place: place };
     reader.read();
     let surplus = reader.unsent.len().saturating_sub(EARLIER);
     reader.unsent.drain(..surplus);

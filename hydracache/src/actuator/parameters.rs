@@ -35,12 +35,16 @@ impl<T: DeserializeOwned, S: Send + Sync> FromRequestParts<S> for Parameters<T> 
     }
 }
 
-/// The parameters of a write: the JSON object in the body, or else the query.
+/// The parameters of a write: the JSON object in the body, or the query. With both, one would be ignored, and
+/// that may be a `dry_run`.
 pub(super) fn of_write<T: DeserializeOwned>(parts: &Parts, body: &Bytes) -> Result<T, Problem> {
     if body.is_empty() {
         return Query::try_from_uri(&parts.uri)
             .map(|Query(parameters)| parameters)
             .map_err(|rejection| Problem::bad_request(rejection.body_text()));
+    }
+    if parts.uri.query().is_some_and(|query| !query.is_empty()) {
+        return Err(Problem::bad_request("pass the parameters in the query or in the body, but not in both"));
     }
     serde_json::from_slice(body)
         .map_err(|error| Problem::bad_request(format!("the body is not valid: {error}")))

@@ -81,6 +81,10 @@ impl Problem {
         Self::new(StatusCode::UNAUTHORIZED, "unknown_caller", detail)
     }
 
+    pub(super) fn unknown_caller_of_page() -> Self {
+        Self::new(StatusCode::FORBIDDEN, "unknown_caller", "send a valid token")
+    }
+
     pub(super) fn forbidden(detail: &str) -> Self {
         Self::new(StatusCode::FORBIDDEN, "forbidden", detail)
     }

@@ -38,7 +38,8 @@ const PAUSE: Duration = Duration::from_millis(100);
 /// # #[tokio::main(flavor = "current_thread")]
 /// # async fn main() -> std::io::Result<()> {
 /// let port = tokio::net::TcpListener::bind("127.0.0.1:0").await?;
-/// let routes = Router::new().nest_service("/actuator/hydracache", HydraCacheActuator::discover().routes());
+/// let actuator = HydraCacheActuator::discover().show_keys(); // only this machine reaches the port
+/// let routes = Router::new().nest_service("/actuator/hydracache", actuator.routes());
 /// # let forever = async {};
 /// serve(port, routes, forever).await // for example `async { tokio::signal::ctrl_c().await.unwrap() }`
 /// # }

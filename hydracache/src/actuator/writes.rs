@@ -6,6 +6,7 @@ use std::time::Duration;
 use axum::Router;
 use axum::body::Bytes;
 use axum::extract::{FromRequest, FromRequestParts, Request, State};
+use axum::http::StatusCode;
 use axum::http::header::CONTENT_TYPE;
 use axum::response::{IntoResponse, Response};
 use axum::routing::post;
@@ -15,16 +16,11 @@ use serde::de::DeserializeOwned;
 use tokio::time::timeout;
 
 use super::Shared;
-use super::access::{Denied, present_token};
+use super::access::{Denied, HEADER, present_token, unknown_caller};
+use super::limits::LONGEST_BODY;
 use super::parameters::{Name, of_write};
 use super::problem::Problem;
 use super::reads::{no_cache, no_function};
-
-/// Other web sites cannot send this header, so the cookies of a visitor are not enough for a write.
-const HEADER: &str = "x-hydracache";
-
-/// The value of that header in the requests of the page.
-const FROM_PAGE: &str = "ui";
 
 /// How long the body of a request may take.
 const BODY: Duration = Duration::from_secs(10);
@@ -62,16 +58,19 @@ impl<T: DeserializeOwned> FromRequest<Arc<Shared>> for Write<T> {
             shared.access.as_ref().ok_or_else(|| Problem::forbidden("the application allows no writes"))?;
         present_token(&mut parts);
         let who = access.check(&parts).map_err(|denied| match denied {
-            // After a 401, a browser forgets the Basic login that it has sent, and asks for it again.
-            Denied::Unknown if parts.headers[HEADER] == FROM_PAGE => Problem::forbidden("send a valid token"),
-            Denied::Unknown => Problem::unknown_caller(),
+            Denied::Unknown => unknown_caller(&parts),
             Denied::Forbidden => Problem::forbidden("you may not change caches"),
         })?;
         let Name(name) = Name::from_request_parts(&mut parts, shared).await?;
         let body = timeout(BODY, Bytes::from_request(Request::from_parts(parts.clone(), body), shared)).await;
         let body =
             body.map_err(|_| Problem::bad_request("the body of the request did not arrive in time"))?;
-        let body = body.map_err(|rejection| Problem::bad_request(rejection.body_text()))?;
+        let body = body.map_err(|rejection| match rejection.status() {
+            StatusCode::PAYLOAD_TOO_LARGE => {
+                Problem::bad_request(format!("the body may have at most {LONGEST_BODY} bytes"))
+            }
+            _ => Problem::bad_request(rejection.body_text()),
+        })?;
         Ok(Self { name, parameters: of_write(&parts, &body)?, who })
     }
 }
@@ -126,6 +125,7 @@ async fn invalidate(shared: Shares, write: Write<Invalidation>) -> Result<Respon
     let Write { name, parameters, who } = write;
     let dry_run = parameters.dry_run;
     let what = parameters.what()?;
+    what.check().map_err(Problem::bad_request)?;
     change(shared, name, what, who, dry_run).await
 }
 

@@ -147,7 +147,7 @@ fn minutes_in_a_child(builder: hydracache::LocalBuilder) -> u64 {
         let cache = builder.name("jittered").jitter(50).default_ttl(Duration::from_secs(1 << 32)).build();
         stores(&cache);
         let request = Request::get("/caches/jittered/explain?key=key").body(Body::empty()).unwrap();
-        let answer = block_on(HydraCacheActuator::discover().routes().oneshot(request)).unwrap();
+        let answer = block_on(HydraCacheActuator::discover().show_keys().routes().oneshot(request)).unwrap();
         let text = block_on(axum::body::to_bytes(answer.into_body(), usize::MAX)).unwrap();
         let explained: serde_json::Value = serde_json::from_slice(&text).unwrap();
         let time = |field: &str| explained["entry"][field].as_u64().unwrap();

@@ -26,7 +26,7 @@ pub async fn cures_after(runtime: &Runtime, work: impl Future<Output = ()>) -> C
 
 /// The whole warnings of `/health`.
 pub async fn warnings_after(runtime: &Runtime, work: impl Future<Output = ()>) -> Vec<Value> {
-    let routes = runtime.sync_scope(|| HydraCacheActuator::discover().routes());
+    let routes = runtime.sync_scope(|| HydraCacheActuator::discover().show_keys().routes());
     work.await;
     let answer = routes.oneshot(Request::get("/health").body(Body::empty()).unwrap()).await.unwrap();
     let body = to_bytes(answer.into_body(), 1 << 24).await.unwrap();

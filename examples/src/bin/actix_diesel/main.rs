@@ -43,7 +43,7 @@ fn main() -> Result<(), Box<dyn Error>> {
     let pool = web::Data::new(routes::Pool::builder().max_size(8).build(ConnectionManager::new(database))?);
     pool.get()?.batch_execute(repository::SCHEMA)?;
 
-    let page = HydraCacheActuator::discover().actix("/cache");
+    let page = HydraCacheActuator::discover().show_keys().actix("/cache");
     let server = HttpServer::new(move || {
         // The page shows keys. Your authentication belongs here.
         let is_local =

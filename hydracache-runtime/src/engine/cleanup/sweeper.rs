@@ -172,6 +172,7 @@ pub(in crate::engine) fn watch(engine: &Arc<Engine>) {
         return;
     }
     continue_after_fork();
+    engine.follow_log_level();
     CACHES.lock().push(Arc::downgrade(engine));
     USED_IN.store(process_id(), Ordering::Relaxed);
     engine.config.standby.afterwards(start);
@@ -263,6 +264,7 @@ fn visit_all() -> bool {
 
 /// Sweeps one cache if entries may have died and its pause is over.
 fn visit(engine: Arc<Engine>) {
+    engine.follow_log_level();
     engine.expire_in_doubt_writes();
     engine.report_long_writes();
     if let Some(remote) = engine.remote() {

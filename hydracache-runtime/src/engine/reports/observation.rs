@@ -15,6 +15,9 @@ use crate::key::{Key, KeyRef, StoreKey};
 pub(crate) trait Observer: Any + Send + Sync {
     /// This may be called under the lock of a key, so it must not run code of the user or write to the cache.
     fn record(&self, engine: &Engine, fact: &Fact<'_>);
+
+    /// Why the store has no entry of a key, if that is recorded.
+    fn why_absent(&self, engine: &Engine, key: KeyRef<'_>) -> Option<MissReason>;
 }
 
 /// What has happened in a cache.
@@ -92,6 +95,11 @@ impl Engine {
 
     #[inline]
     pub(crate) fn tell(&self, fact: &Fact<'_>) {
+        if let Fact::Miss { key, is_forced, .. } = *fact
+            && Self::may_trace()
+        {
+            self.trace_miss(key, is_forced);
+        }
         if let Some(observer) = self.observer() {
             observer.record(self, fact);
         }
@@ -120,14 +128,14 @@ impl Engine {
         self.events.subscribe(filter)
     }
 
-    /// Reports a read to those who watch: event subscribers, and the sample of accesses. Do not call it under
-    /// a lock.
+    /// Reports a read to those who watch: event subscribers, the log, and the sample of accesses. Do not call
+    /// it under a lock.
     ///
     /// If nobody watches, this costs a single atomic load.
     #[inline]
     pub(crate) fn report_read(&self, kind: CacheEventKind, key: KeyRef<'_>, entry: Option<&Entry>) {
         let watched = self.events.watched();
-        if !watched.is_nothing() && (watched.samples(key.hash()) || watched.wants(kind)) {
+        if !watched.is_nothing() && (watched.samples(key.hash()) || watched.wants_read(kind)) {
             self.report_watched_read(watched, kind, key, entry);
         }
     }
@@ -143,6 +151,9 @@ impl Engine {
         // The sample is about the capacity of the common store, so functions with their own size stay out.
         if watched.samples(key.hash()) && self.memory.partitions.of(key.as_key()).is_none() {
             self.tell(&Fact::Access { key, entry });
+        }
+        if watched.is_logged() {
+            self.trace_hit(kind, key);
         }
         self.emit(kind, CacheEventOrigin::Local, key.as_key(), entry);
     }
@@ -185,6 +196,9 @@ impl Engine {
         entries: Option<u64>,
         by: Initiator<'_>,
     ) {
+        if Self::may_trace() {
+            self.trace_invalidation(scope, target, by);
+        }
         self.tell_checkers(scope, target, by);
         self.tell(&Fact::Invalidation { scope, target, entries, by });
     }

@@ -8,9 +8,10 @@ use smol_str::SmolStr;
 use crate::base::sync::{Arc, PlainMutex};
 use crate::engine::{Census, Counts, Engine, EntryState};
 use crate::entry::EntryFacts;
-use crate::event::Histogram;
 use crate::insight::numbers::float;
+use crate::insight::writes::ledger::Ledger;
 use crate::key::StoreKey;
+use crate::observe::Tracer as _;
 
 /// How many large entries are listed.
 const LARGEST: usize = 10;
@@ -26,7 +27,7 @@ const MIN_AGE: Duration = Duration::from_secs(1);
 
 /// The result is also used again for this many times as long as it took, so that looking costs at most 2 % of
 /// a core.
-const COST: u32 = 50;
+pub(super) const COST: u32 = 50;
 
 /// What a cache contains.
 #[derive(Debug, Default)]
@@ -47,8 +48,6 @@ pub(crate) struct Share {
     pub(crate) bytes: u64,
     /// How many of the entries were measured before the time for that ran out.
     measured: u64,
-    /// The times between two uses of a key.
-    pub(crate) gaps: Histogram,
     pub(crate) examples: Vec<StoreKey>,
 }
 
@@ -97,10 +96,15 @@ impl Contents {
         let now = engine.now();
         let mut contents = Self::default();
         let mut census = Census::default();
+        let ledger = Ledger::of(engine);
         engine.visit(|key, entry, state| {
             census.add(entry, state);
             // The sweeper removes a dead entry within a moment.
             if state == EntryState::Dead {
+                // The reports then know its write at once, and need not wait for the sweeper.
+                if !engine.validity.is_valid(entry) {
+                    ledger.found_invalid(key, entry);
+                }
                 return;
             }
             let namespace = entry.tags.namespace_name();
@@ -112,10 +116,6 @@ impl Contents {
             share.entries += 1;
             let facts = entry.facts();
             let age = now.nanos_since(entry.created);
-            // An entry with three hits was used four times since its load began.
-            if let Some(gap) = age.checked_div(u64::from(facts.hits)) {
-                share.gaps.add_many(gap, u64::from(facts.hits));
-            }
             if share.examples.len() < EXAMPLES {
                 share.examples.push(key.to_owned());
             }

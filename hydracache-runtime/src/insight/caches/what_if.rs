@@ -3,8 +3,8 @@
 //!
 //! Four small stores with the policy of the cache stand for half, once, twice and four times its capacity.
 //! They see only keys whose hash lies below a threshold, and their capacity is smaller in the same
-//! proportion. Somebody must look: the simulation begins with the first request and stops ten minutes after
-//! the last one.
+//! proportion. With little traffic, more keys are sampled. Somebody must look: the simulation begins with the
+//! first request and stops ten minutes after the last one.
 
 use std::time::{Duration, Instant};
 
@@ -25,6 +25,15 @@ const TIMES: [f64; 4] = [0.5, 1.0, 2.0, 4.0];
 
 /// The smallest simulated cache holds at least this many entries. Fewer make the result inaccurate.
 const FEWEST_ENTRIES: f64 = 100.0;
+
+/// The simulated cache of the real size holds at most this many entries.
+const MOST_ENTRIES: f64 = 10_000.0;
+
+/// The sampled accesses a second that give a result in the shortest time, with room to spare.
+const WANTED_RATE: f64 = 20.0;
+
+/// The traffic is measured over this time.
+const PACE: Duration = Duration::from_secs(5);
 
 /// The simulated caches fill for this long before hits are counted.
 const WARM_UP: Duration = Duration::from_secs(60);
@@ -55,6 +64,10 @@ struct Simulation {
     lost: u64,
     /// The number of reads of the real cache when counting began.
     reads_before: u64,
+    /// The sampled accesses since `began`, including those of the warm-up.
+    seen: u64,
+    /// When the traffic was last measured, and the number of reads of the real cache then.
+    paced: (Instant, u64),
     began: Instant,
     counting_since: Option<Instant>,
     looked_at: Instant,
@@ -92,8 +105,14 @@ impl Size {
 #[derive(Debug, Serialize)]
 #[serde(tag = "state", rename_all = "snake_case")]
 pub(crate) enum WhatIfReport {
-    Collecting { ready_in_s: u64 },
-    Ready { sampled: f64, sizes: Vec<SizeReport> },
+    /// The time is an estimate, and `None` while there is no traffic.
+    Collecting {
+        ready_in_s: Option<u64>,
+    },
+    Ready {
+        sampled: f64,
+        sizes: Vec<SizeReport>,
+    },
 }
 
 #[derive(Debug, Serialize)]
@@ -153,6 +172,9 @@ impl WhatIf {
             return;
         }
         running.lost += observe(engine).accesses().take(|access| running.access(access));
+        if let Some(share) = running.better_share(engine) {
+            *running = Simulation { looked_at: running.looked_at, ..Simulation::with_share(engine, share) };
+        }
         if running.counting_since.is_none() && running.began.elapsed() > WARM_UP {
             running.count_from_now(engine);
         }
@@ -166,9 +188,11 @@ impl WhatIf {
 
 impl Simulation {
     fn start(engine: &Engine) -> Self {
+        Self::with_share(engine, share_for(engine, f64::INFINITY))
+    }
+
+    fn with_share(engine: &Engine, share: f64) -> Self {
         let entries = float(usual_entries(engine).max(1));
-        // The smallest simulated cache has half the capacity, and must still hold `FEWEST_ENTRIES`.
-        let share = (2.0 * FEWEST_ENTRIES / entries).min(1.0);
         let capacity = float(engine.config().capacity);
         let size = |times: f64| {
             #[allow(
@@ -186,6 +210,8 @@ impl Simulation {
             accesses: 0,
             lost: 0,
             reads_before: 0,
+            seen: 0,
+            paced: (Instant::now(), engine.stats().requests()),
             began: Instant::now(),
             counting_since: None,
             looked_at: Instant::now(),
@@ -198,14 +224,45 @@ impl Simulation {
                 simulation.access(Access { key: key.hash() >> 16, weight: Some(entry.weight()) });
             }
         });
+        simulation.seen = 0;
         // An earlier simulation may have left accesses unread.
         observe(engine).accesses().skip();
         engine.sample_below(threshold);
         simulation
     }
 
+    /// The share to begin again with, if the traffic is far too low for a result or has risen steeply.
+    fn better_share(&mut self, engine: &Engine) -> Option<f64> {
+        let (since, reads_before) = self.paced;
+        if since.elapsed() < PACE {
+            return None;
+        }
+        let reads = engine.stats().requests();
+        self.paced = (Instant::now(), reads);
+        let rate = float(reads.saturating_sub(reads_before)) / since.elapsed().as_secs_f64();
+        let wanted = share_for(engine, rate);
+        let is_too_small = rate > 0.0 && self.seen < FEWEST_ACCESSES && wanted > 4.0 * self.share;
+        // A sampled hit does not use the thread-local cache.
+        let is_too_large = self.share > 20.0 * wanted;
+        (is_too_small || is_too_large).then_some(wanted)
+    }
+
+    /// How long the result will take at the rate of sampled accesses so far. `None` if there were none.
+    fn time_left(&self) -> Option<Duration> {
+        let elapsed = self.began.elapsed();
+        let at_least = (WARM_UP + MEASURING).saturating_sub(elapsed);
+        if elapsed < 2 * PACE {
+            return Some(at_least);
+        }
+        let counted = if self.counting_since.is_some() { self.accesses } else { 0 };
+        let needed = float(FEWEST_ACCESSES.saturating_sub(counted));
+        let sampling = Duration::try_from_secs_f64(elapsed.as_secs_f64() * needed / float(self.seen)).ok()?;
+        Some(at_least.max(WARM_UP.saturating_sub(elapsed) + sampling))
+    }
+
     fn access(&mut self, Access { key, weight }: Access) {
         self.accesses += 1;
+        self.seen += 1;
         if let Some(weight) = weight {
             self.mean_weight += (f64::from(weight) - self.mean_weight) / 100.0;
         }
@@ -230,8 +287,9 @@ impl Simulation {
     fn report(&self, engine: &Engine) -> WhatIfReport {
         let counted = self.counting_since.map_or(Duration::ZERO, |since| since.elapsed());
         if counted < MEASURING || self.accesses < FEWEST_ACCESSES {
-            let left = (WARM_UP + MEASURING).saturating_sub(self.began.elapsed());
-            return WhatIfReport::Collecting { ready_in_s: left.as_secs().max(1) };
+            return WhatIfReport::Collecting {
+                ready_in_s: self.time_left().map(|left| left.as_secs().max(1)),
+            };
         }
         let reads = engine.stats().requests().saturating_sub(self.reads_before);
         let mut sizes = Vec::new();
@@ -259,6 +317,13 @@ impl Simulation {
         let misses = float(self.accesses - size.hits) * scale;
         (1.0 - misses / expected).clamp(0.0, 1.0)
     }
+}
+
+/// The share of keys to simulate at this many reads a second.
+fn share_for(engine: &Engine, rate: f64) -> f64 {
+    let entries = float(usual_entries(engine).max(1));
+    // The smallest simulated cache has half the capacity, and must still hold `FEWEST_ENTRIES`.
+    (WANTED_RATE / rate).clamp(2.0 * FEWEST_ENTRIES / entries, MOST_ENTRIES / entries).min(1.0)
 }
 
 /// The number below which this share of all 32-bit hashes lies.
@@ -370,13 +435,40 @@ mod tests {
     }
 
     #[test]
+    fn the_time_left_follows_the_sampled_accesses() {
+        let cache = HydraCache::local().build();
+        let mut simulation = Simulation::start(&cache.engine);
+        simulation.began -= Duration::from_secs(20);
+        assert_eq!(simulation.time_left(), None, "no traffic");
+        simulation.seen = 10;
+        let left = simulation.time_left().unwrap().as_secs();
+        assert!((430..480).contains(&left), "40 s of warm-up, and 200 accesses at 0.5 a second: {left}");
+    }
+
+    #[tokio::test]
+    async fn more_keys_are_sampled_at_low_traffic_and_fewer_again_at_high() {
+        let cache = HydraCache::local().max_capacity(50_000).build();
+        let mut simulation = Simulation::start(&cache.engine);
+        simulation.paced.0 -= PACE;
+        assert_eq!(simulation.better_share(&cache.engine), None, "no traffic says nothing");
+        read_all(&cache, 0..400).await;
+        simulation.paced.0 -= PACE;
+        assert_eq!(simulation.better_share(&cache.engine), Some(0.2));
+
+        let mut simulation = Simulation::with_share(&cache.engine, 0.2);
+        read_all(&cache, std::iter::repeat_n(1, 50_000)).await;
+        simulation.paced.0 -= PACE;
+        assert!(simulation.better_share(&cache.engine).is_some_and(|share| share < 0.01));
+    }
+
+    #[test]
     fn nobody_is_sampled_before_the_first_request() {
         let (cache, what_if) = (HydraCache::local().build(), WhatIf::default());
         observe(&cache.engine);
         what_if.advance(&cache.engine);
         assert!(!what_if.is_running() && cache.engine.events().watched().is_nothing());
         let first = what_if.report(&cache.engine);
-        assert!(matches!(first, Some(WhatIfReport::Collecting { ready_in_s: 80..=90 })), "{first:?}");
+        assert!(matches!(first, Some(WhatIfReport::Collecting { ready_in_s: Some(80..=90) })), "{first:?}");
         assert!(what_if.is_running() && !cache.engine.events().watched().is_nothing());
     }
 }

@@ -1,11 +1,13 @@
 //! Nested calls: which functions read which, and what invalidated a value.
 
+use std::collections::{BTreeSet, HashMap};
+
 use serde::Serialize;
 
 use crate::dependency::{Kind, Name};
 use crate::functions::descriptors::call_site::CallSite;
-use crate::insight::Insight;
 use crate::insight::rows::subject::Subject;
+use crate::insight::{Audience, Insight};
 use crate::key::in_all_versions;
 
 /// The cached calls that a function was seen to make, and the functions that were seen to call it.
@@ -18,15 +20,41 @@ pub(crate) struct Neighbours {
     read_by: Vec<String>,
 }
 
+/// The rows that were seen to call each function, by its namespace.
+pub(crate) struct Callers<'a>(HashMap<&'a str, Vec<usize>>);
+
 impl Insight {
-    pub(crate) fn neighbours(&self, subject: &Subject) -> Neighbours {
+    pub(crate) fn callers(&self) -> Callers<'_> {
+        let mut callers = HashMap::<_, Vec<_>>::new();
+        for (at, subject) in self.subjects.iter().enumerate() {
+            for read in reads(subject) {
+                callers.entry(read).or_default().push(at);
+            }
+        }
+        Callers(callers)
+    }
+
+    /// The other rows that call a function, directly or through others.
+    pub(crate) fn callers_of(&self, function: usize, callers: &Callers<'_>) -> BTreeSet<usize> {
+        let mut found = BTreeSet::new();
+        let mut open = vec![function];
+        while let Some(at) = open.pop() {
+            let direct = self.subjects[at].site().and_then(|site| callers.0.get(site.escaped_namespace()));
+            open.extend(
+                direct.into_iter().flatten().filter(|&&caller| caller != function && found.insert(caller)),
+            );
+        }
+        found
+    }
+
+    pub(crate) fn neighbours(&self, subject: &Subject, audience: Audience) -> Neighbours {
         let own = subject.site().map(CallSite::escaped_namespace);
         let readers = self.subjects.iter().filter(|other| reads(other).any(|read| Some(read) == own));
         Neighbours {
             reads: reads(subject).filter_map(|read| self.keys.function(read)).map(CallSite::name).collect(),
             reads_keys: reads(subject)
                 .filter(|read| self.keys.function(read).is_none())
-                .map(str::to_owned)
+                .map(|read| audience.reveal(read))
                 .collect(),
             read_by: readers.map(|reader| reader.name().to_owned()).collect(),
         }

@@ -12,7 +12,6 @@ use smol_str::SmolStr;
 use crate::base::sync::PlainMutex;
 use crate::engine::Engine;
 use crate::functions::descriptors::call_site::{CacheChoice, CallSite};
-use crate::insight::numbers::millis;
 use crate::observe::observe;
 
 /// The comparison stops this long after the last request.
@@ -49,8 +48,6 @@ pub(crate) struct Compared {
 pub(crate) struct ReloadReport {
     sampled: u64,
     unchanged: u64,
-    /// The median time between two uses of a key.
-    gap_p50_ms: f64,
     /// Why no reload is compared, however many there are. The text follows a "because".
     #[serde(skip_serializing_if = "Option::is_none")]
     not_compared: Option<&'static str>,
@@ -80,16 +77,15 @@ impl Comparison {
 }
 
 impl ReloadCheck {
-    /// The result for a namespace. The first call starts the comparison. `gap` is the median time between two
-    /// uses of a key, in nanoseconds.
-    pub(crate) fn report(&self, engine: &Engine, namespace: &str, gap: Option<f64>) -> ReloadReport {
+    /// The result for a namespace. The first call starts the comparison.
+    pub(crate) fn report(&self, engine: &Engine, namespace: &str) -> ReloadReport {
         let mut comparison = self.0.lock();
         let comparison = comparison.get_or_insert_with(|| Comparison::start(engine));
         comparison.looked_at = Instant::now();
         let Compared { sampled, unchanged, has_unencodable } =
             comparison.by_namespace.get(namespace).copied().unwrap_or_default();
         let not_compared = if has_unencodable && sampled == 0 { Some(NO_SERDE) } else { None };
-        ReloadReport { sampled, unchanged, gap_p50_ms: gap.map_or(0.0, millis), not_compared }
+        ReloadReport { sampled, unchanged, not_compared }
     }
 
     /// What a running comparison has found for a namespace. Comparing hashes each stored value, so a health
@@ -149,13 +145,12 @@ mod tests {
         put("1", "Ada");
         check.advance(&cache.engine);
         assert!(check.so_far("users").is_none() && !check.is_running());
-        let report = || check.report(&cache.engine, "users", Some(2e6));
+        let report = || check.report(&cache.engine, "users");
         assert_eq!((report().sampled, check.is_running()), (0, true));
         for (id, name) in [("1", "Ada"), ("2", "Bob"), ("1", "Ada"), ("2", "Eve"), ("1", "Ada")] {
             put(id, name);
             check.advance(&cache.engine);
         }
         assert_eq!((report().sampled, report().unchanged), (3, 2));
-        assert!((report().gap_p50_ms - 2.0).abs() < 1e-9);
     }
 }

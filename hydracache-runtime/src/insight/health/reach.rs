@@ -89,7 +89,7 @@ impl Reach {
         }
         // A function without arguments has one entry, so no narrower tag could spare any.
         let has_arguments = site.key_template().contains('{') || by.ended.are_several_for_each_write();
-        let name = by.target.split_once(':').map(|(name, _)| name);
+        let name = by.full_target.split_once(':').map(|(name, _)| name);
         let of_row = entity_where(|entity| name == Some(entity.entity()));
         let are_of_other_rows = by.ended.are_mostly_of_other_rows();
         if are_of_other_rows && let Some(wildcard) = wildcard_of_struct(site, name) {
@@ -101,7 +101,7 @@ impl Reach {
             return Self::AnyRow { entity, wildcard: Some(wildcard), narrowing, has_arguments };
         }
         let of_collection = entity_where(|entity| {
-            entity.collection() == Some(&by.target) && site.contains_rows_of(entity.entity())
+            entity.collection() == Some(&by.full_target) && site.contains_rows_of(entity.entity())
         });
         if let Some(written) = of_row.or(of_collection) {
             let entity = written.entity();
@@ -123,7 +123,7 @@ impl Reach {
             };
         }
         // The tag belongs to no entity. With a `:`, it probably contains an id.
-        if by.target.contains(':') && !by.ended.are_several_for_each_write() {
+        if by.full_target.contains(':') && !by.ended.are_several_for_each_write() {
             exact
         } else {
             Self::SharedTag
@@ -155,13 +155,10 @@ impl Reach {
         let place = if file.is_empty() { String::new() } else { format!(" ({file}:{line})") };
         let invalidates = format!("{function} invalidates `{target}` each time{place}");
         match self {
-            Self::Exact { has_entities: false } if by.scope == "tag" => format!(
-                "{invalidates}, before most entries are read again. If the value may be slightly stale, \
-                 replace this function's tags with a `ttl`"
-            ),
+            // A `ttl` in place of the invalidation would delay each change, including a revocation.
             Self::Exact { has_entities: false } => format!(
-                "{invalidates}, before most entries are read again. If the value may be slightly stale, give \
-                 it a `ttl` and no invalidation"
+                "{invalidates}, before most entries are read again. These loads keep the answers right, so \
+                 keep the invalidation. If many of these writes change nothing, skip those writes"
             ),
             Self::Exact { has_entities: true } if by.is_trigger() => format!(
                 "{invalidates}, before most entries are read again. If the writes change columns that no cached value \

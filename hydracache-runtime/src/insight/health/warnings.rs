@@ -5,14 +5,17 @@
 
 use std::collections::HashSet;
 use std::sync::atomic::Ordering;
+use std::time::Duration;
 
 use serde::Serialize;
 
 use super::reach::Reach;
+use crate::base::time::clock::nanos;
 use crate::event::{Count, LoadFailure, MissReason};
 use crate::functions::config::variable_of_function;
 use crate::functions::descriptors::call_site::CallSite;
 use crate::functions::submitted::functions;
+use crate::insight::Audience;
 use crate::insight::caches::contents::Share;
 use crate::insight::functions::reloads::Compared;
 use crate::insight::functions::report::FunctionReport;
@@ -36,8 +39,9 @@ const CHEAP_MS: f64 = 0.000_5;
 /// A load that takes less time than this makes no round trip, in milliseconds.
 const ROUND_TRIP_MS: f64 = 0.05;
 
-const MAY_LAG: &str =
-    "If it may lag behind them, add `independent` and a `ttl`, or wrap individual calls in `untracked(..)`";
+const MAY_LAG: &str = "If it may lag behind them, add `independent` and a `ttl`, or wrap individual calls in \
+                       `untracked(..)`. Both claim that a stale result does no harm until it expires, which \
+                       is not true of a permission";
 
 /// Something that is wrong with a function.
 #[derive(Debug, Clone, PartialEq, Serialize)]
@@ -75,6 +79,11 @@ pub(super) struct Facts<'a> {
     pub(super) because: Option<String>,
     /// The seconds since the start.
     pub(super) watched_for: f64,
+    /// The recent hits of the cached functions that call it. `None` if there are no such functions.
+    pub(super) hits_of_callers: Option<u64>,
+    /// How long an operator's bypass still lasts.
+    pub(super) bypass_left: Option<Duration>,
+    pub(super) audience: Audience,
 }
 
 /// The warnings of one function. If it wastes time for several reasons, the first rule that applies names the
@@ -88,7 +97,7 @@ pub(super) fn of_function(facts: &Facts<'_>) -> Vec<Warning> {
         cheap_load,
         unchanged_reloads,
     ];
-    let others = [loads_fail, never_called, many_queries, misses_arrive_apart];
+    let others = [loads_fail, bypassed, never_called, many_queries, misses_arrive_apart];
     let wasteful = waste.iter().find_map(|rule| rule(facts));
     others.iter().filter_map(|rule| rule(facts)).chain(wasteful).collect()
 }
@@ -96,6 +105,21 @@ pub(super) fn of_function(facts: &Facts<'_>) -> Vec<Warning> {
 impl Facts<'_> {
     fn totals(&self) -> &Totals {
         &self.report.window.totals
+    }
+
+    /// The calls that needed its value. A hit of a cached caller is one, but never reaches this function.
+    fn demand(&self) -> u64 {
+        self.totals().calls + self.hits_of_callers.unwrap_or(0)
+    }
+
+    /// Follows each advice to remove `#[cached]`. Cached callers would no longer inherit its invalidations.
+    fn note_on_callers(&self) -> &'static str {
+        match self.hits_of_callers {
+            Some(_) => {
+                ". Without `#[cached]`, its cached callers need its tags, its invalidations and its `ttl`"
+            }
+            None => "",
+        }
     }
 
     fn missed_by_invalidation(&self) -> u64 {
@@ -113,7 +137,7 @@ impl Facts<'_> {
     fn mostly_missed(&self, reason: MissReason) -> bool {
         let totals = self.totals();
         totals.calls >= FEWEST_CALLS
-            && totals.misses * 2 > totals.calls
+            && totals.misses * 2 > self.demand()
             && totals.missed_because(reason) * 10 > totals.misses * 8
     }
 }
@@ -125,7 +149,10 @@ fn loads_fail(facts: &Facts<'_>) -> Option<Warning> {
     if failures == 0 {
         return None;
     }
-    let error = failure.error.as_deref().unwrap_or("the error cannot be printed");
+    let error = match &failure.error {
+        Some(error) => facts.audience.reveal(error),
+        None => "the error cannot be printed".to_owned(),
+    };
     let text = format!("{failures} of the last {loads} loads failed: {error}");
     let since = Some(unix_millis(failure.at));
     Some(Warning { since, ..facts.warning(Severity::Error, "loads_fail", text, cure_of_failures(site)) })
@@ -158,6 +185,13 @@ fn cure_of_failures(site: Option<&'static CallSite>) -> String {
     }
 }
 
+fn bypassed(facts: &Facts<'_>) -> Option<Warning> {
+    let left = spell(float(nanos(facts.bypass_left?)));
+    let text = "An operator has bypassed its cache, so every call loads".to_owned();
+    let cure = format!("The bypass ends in {left}, or when you end it on the function's page");
+    Some(facts.warning(Severity::Warning, "bypassed_by_operator", text, cure))
+}
+
 fn never_called(facts: &Facts<'_>) -> Option<Warning> {
     let is_unused = facts.subject.counters().is_none() && facts.watched_for > LONG_UNUSED;
     if !is_unused {
@@ -181,7 +215,10 @@ fn many_queries(facts: &Facts<'_>) -> Option<Warning> {
     if !is_recent || facts.report.load_ms.mean < ROUND_TRIP_MS {
         return None;
     }
-    let loader = if loader.is_empty() { "a key".to_owned() } else { format!("`{}`", shown_name(&loader)) };
+    let loader = match shown_name(&loader, facts.audience) {
+        Some(name) => format!("`{name}`"),
+        None => "a key".to_owned(),
+    };
     let text = format!("One load of {loader} made {queries} queries with this function (N+1)");
     let cure = match (option(site, "bulk"), option(site, "batch")) {
         (None, _) => "Give it `bulk = ids, batch`, and await its `one(..)` calls together, with `join_all`",
@@ -209,20 +246,22 @@ fn misses_arrive_apart(facts: &Facts<'_>) -> Option<Warning> {
     Some(facts.warning(Severity::Hint, "misses_arrive_apart", text, cure))
 }
 
-/// The name of the function with this namespace.
-fn shown_name(namespace: &str) -> &str {
-    let site = functions().iter().find(|site| site.escaped_namespace() == namespace);
-    site.map_or(namespace, |site| site.name())
+/// The name of the function with this namespace. Any other namespace is the start of a manual key.
+fn shown_name(namespace: &str, audience: Audience) -> Option<&str> {
+    match functions().iter().find(|site| site.escaped_namespace() == namespace) {
+        Some(site) => Some(site.name()),
+        None => (!namespace.is_empty() && audience == Audience::Operator).then_some(namespace),
+    }
 }
 
 /// The entry expires before the next use of the key.
 fn never_expires_in_use(facts: &Facts<'_>) -> Option<Warning> {
-    let ttl_ms = facts.report.declared.ttl_ms?;
+    let ttl_ms = facts.report.declared.ttl.ttl_ms?;
     if !facts.mostly_missed(MissReason::Expired) {
         return None;
     }
     let totals = facts.totals();
-    let gap = float(totals.unused) / float(totals.missed_because(MissReason::Expired).max(1));
+    let gap = totals.gap();
     let ttl = spell(float(ttl_ms) * 1e6);
     // With ten times the mean gap, an entry lives for about ten uses.
     let better = round_up(gap * 10.0);
@@ -247,7 +286,7 @@ fn new_key_on_every_call(facts: &Facts<'_>) -> Option<Warning> {
     // A cache that has just started is expected to see new keys.
     if facts.watched_for < WARM
         || totals.calls < FEWEST_CALLS
-        || totals.missed_because(MissReason::First) * 10 < totals.calls * 9
+        || totals.missed_because(MissReason::First) * 10 < facts.demand() * 9
     {
         return None;
     }
@@ -258,7 +297,10 @@ fn new_key_on_every_call(facts: &Facts<'_>) -> Option<Warning> {
                 "`{argument}` is the reason. Round it, or leave it out of the key if the result does not depend on it"
             )
         }
-        None => "Leave out of the key what does not change the result, or remove `#[cached]`".to_owned(),
+        None => format!(
+            "Leave out of the key what does not change the result, or remove `#[cached]`{}",
+            facts.note_on_callers()
+        ),
     };
     Some(facts.warning(Severity::Warning, "new_key_every_call", text, cure))
 }
@@ -268,7 +310,7 @@ fn invalidated_often(facts: &Facts<'_>) -> Option<Warning> {
     let totals = facts.totals();
     let by = facts.invalidated_by.first()?;
     let is_frequent = facts.invalidated_by.iter().any(|by| by.per_minute >= 1.0 && by.entries_ended > 0);
-    let misses_often = totals.misses * 5 >= totals.calls;
+    let misses_often = totals.misses * 5 >= facts.demand();
     let is_main_reason = facts.missed_by_invalidation() * 2 >= totals.misses;
     if totals.calls < FEWEST_CALLS || !is_frequent || !is_main_reason {
         return None;
@@ -280,7 +322,7 @@ fn invalidated_often(facts: &Facts<'_>) -> Option<Warning> {
         return None;
     }
     // Such misses are the price of right answers, and nothing to mend while the cache still helps.
-    if reach.may_be_exact() && totals.misses * 2 <= totals.calls {
+    if reach.may_be_exact() && totals.misses * 2 <= facts.demand() {
         return None;
     }
     let lives = spell(by.ended.mean_age());
@@ -314,7 +356,7 @@ fn unchanged_reloads(facts: &Facts<'_>) -> Option<Warning> {
 fn ended_by_inner_values(facts: &Facts<'_>) -> Option<Warning> {
     let totals = facts.totals();
     let profile = facts.subject.counters()?.profile()?;
-    let mostly_misses = totals.misses * 2 >= totals.calls;
+    let mostly_misses = totals.misses * 2 >= facts.demand();
     // `by_inner` counts since the start, so it is compared with all misses, not with those of the window.
     let by_inner = profile.inner_invalidations.load(Ordering::Relaxed);
     let is_main_reason = by_inner * 2 >= profile.misses().iter().sum();
@@ -335,7 +377,7 @@ fn cheap_load(facts: &Facts<'_>) -> Option<Warning> {
     }
     let text = format!("Loading takes {}, less than a lookup", spell(load * 1e6));
     let entries = facts.share.map_or(0, |share| share.entries);
-    let cure = format!("Remove `#[cached]`: it also frees {entries} entries");
+    let cure = format!("Remove `#[cached]`: it also frees {entries} entries{}", facts.note_on_callers());
     Some(facts.warning(Severity::Hint, "load_cheaper_than_lookup", text, cure))
 }
 
@@ -377,8 +419,8 @@ fn argument_in(part: &str) -> Option<&str> {
 }
 
 /// A time that people would write: the next of a few round ones.
-fn round_up(nanos: f64) -> String {
+fn round_up(time: f64) -> String {
     let seconds = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1_800, 3_600, 7_200, 21_600, 43_200, 86_400];
-    let round = seconds.into_iter().map(f64::from).find(|seconds| seconds * 1e9 >= nanos);
+    let round = seconds.into_iter().map(f64::from).find(|seconds| seconds * 1e9 >= time);
     spell(round.unwrap_or(86_400.0) * 1e9)
 }

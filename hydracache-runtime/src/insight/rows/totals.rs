@@ -3,6 +3,7 @@
 use std::sync::atomic::Ordering;
 
 use crate::event::{CacheStats, Count, Counters, MissReason};
+use crate::insight::numbers::float;
 
 /// What the calls of a function did. The difference of two totals describes the time between them.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -41,11 +42,23 @@ pub(crate) struct Totals {
     pub(crate) finished_loads: u64,
     /// The misses by reason, in the order of [`MissReason::ALL`].
     pub(crate) missed: [u64; MissReason::ALL.len()],
-    /// For misses of expired values: the time since their last load, in nanoseconds.
+    /// For the [`reloads`](Self::reloads): the time since their last load, in nanoseconds.
     pub(crate) unused: u64,
 }
 
 impl Totals {
+    /// The misses of keys whose earlier value is recorded.
+    pub(crate) fn reloads(&self) -> u64 {
+        let reasons = [MissReason::Expired, MissReason::Evicted, MissReason::Invalidated];
+        reasons.into_iter().map(|reason| self.missed_because(reason)).sum()
+    }
+
+    /// The mean time between two uses of a key, in nanoseconds: the time from each load to the next, divided
+    /// among the calls in it.
+    pub(crate) fn gap(&self) -> f64 {
+        float(self.unused) / float((self.reloads() + self.hits).max(1))
+    }
+
     pub(crate) fn of(counters: &Counters) -> Self {
         let mut stats = CacheStats::default();
         counters.add_to(&mut stats);

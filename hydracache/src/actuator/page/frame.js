@@ -1,9 +1,9 @@
-//! What surrounds every view: the bar on top, the notice that nobody answers, the routes below.
+//! What surrounds every view: the bar on top, and the routes below.
 
-import { Refused, ROUTES } from './api.js';
+import { Failed, ROUTES } from './api.js';
 import { button } from './components.js';
 import { h } from './dom.js';
-import { spell, time } from './format.js';
+import { spell } from './format.js';
 
 export function header({ name, root }, { paused, failing }) {
   const views = [
@@ -37,7 +37,7 @@ export function header({ name, root }, { paused, failing }) {
       button(
         [
           h('span', { class: `pulse${paused ? ' off' : failing ? ' bad' : ''}`, 'aria-hidden': 'true' }),
-          paused ? 'Paused' : failing ? 'No answer' : 'Live',
+          paused ? 'Paused' : failing instanceof Failed ? 'Error' : failing ? 'No answer' : 'Live',
         ],
         'pause',
         { title: paused ? 'Resume (Space)' : 'Pause (Space)' },
@@ -51,11 +51,11 @@ export function header({ name, root }, { paused, failing }) {
 }
 
 /** Whoever wants the numbers in a terminal finds the routes of this view here. */
-export const footer = ({ view, argument, root }) =>
+export const footer = ({ view, argument, root }, { failing }) =>
   h(
     'footer',
     { class: 'foot' },
-    h('span', null, `${[root.application, root.version].filter(Boolean).join(' ')}, up ${spell(Date.now() - root.started)}`),
+    h('span', null, [root.application, root.version].filter(Boolean).join(' '), !failing && `, up ${spell(root.now - root.started)}`),
     view.reads({ argument, root }).length > 0 && h(
       'span',
       null,
@@ -63,26 +63,5 @@ export const footer = ({ view, argument, root }) =>
       view
         .reads({ argument, root })
         .map((path, at) => [at > 0 && ', ', h('a', { href: ROUTES + path }, `/${decodeURIComponent(path)}`)]),
-    ),
-  );
-
-/** Numbers stay on the page when the application goes; this says how old they are. */
-export const silence = ({ failing, answeredAt }) =>
-  h(
-    'p',
-    { class: 'silence', role: 'alert' },
-    h('span', { class: 'severity error', 'aria-hidden': 'true' }),
-    h(
-      'span',
-      null,
-      h(
-        answeredAt ? 'b' : 'h1',
-        null,
-        failing instanceof Refused
-          ? 'The application refuses to answer: sign in again. '
-          : 'The application does not answer. ',
-      ),
-      answeredAt && `These numbers are from ${time(answeredAt)}. `,
-      'Trying again every 2 seconds.',
     ),
   );

@@ -97,7 +97,10 @@ async fn a_token_beside_a_login_counts_as_a_bearer_token() {
     Shelf::new(10)
         .with(async |client| {
             let own = |request: &Parts| {
-                let is_right = request.headers["authorization"] == format!("Bearer {TOKEN}");
+                let is_right = request
+                    .headers
+                    .get("authorization")
+                    .is_some_and(|given| *given == format!("Bearer {TOKEN}"));
                 if is_right { Ok("ada".to_owned()) } else { Err(Denied::Unknown) }
             };
             for client in [client, Client::of(HydraCacheActuator::discover().writes(own))] {

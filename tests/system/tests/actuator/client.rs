@@ -103,8 +103,14 @@ impl Client {
         (status, String::from_utf8(body.into()).unwrap())
     }
 
+    /// A read by an operator.
     pub(crate) async fn get_text(&self, path: &str) -> (StatusCode, String) {
-        self.send(Request::get(format!("{PREFIX}{path}")).body(Body::empty()).unwrap()).await
+        self.send(Self::read(path).header("x-hydracache-token", TOKEN).body(Body::empty()).unwrap()).await
+    }
+
+    /// A read without a token.
+    pub(crate) fn read(path: &str) -> axum::http::request::Builder {
+        Request::get(format!("{PREFIX}{path}"))
     }
 
     /// The JSON of a route that must answer with 200.

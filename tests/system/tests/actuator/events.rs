@@ -1,19 +1,18 @@
 //! The stream of events.
 
 use axum::body::Body;
-use axum::http::Request;
 use futures_util::StreamExt;
 use serde_json::{Value, json};
 use tower::ServiceExt;
 
-use super::client::{Client, PREFIX, Shelf, Shop, change_price, price};
+use super::client::{Client, Shelf, Shop, TOKEN, change_price, price};
 
 /// Reads the stream of events as a browser does.
 struct Reader(axum::body::BodyDataStream);
 
 impl Reader {
     async fn new(client: &Client, last: Option<&str>) -> Self {
-        let mut request = Request::get(format!("{PREFIX}/events"));
+        let mut request = Client::read("/events").header("x-hydracache-token", TOKEN);
         if let Some(last) = last {
             request = request.header("last-event-id", last);
         }

@@ -22,7 +22,13 @@ async fn long_requests_are_refused() {
                 .body(Body::from(vec![b' '; 20_000]));
             let (status, body) = client.send(request.unwrap()).await;
             assert_eq!(status, StatusCode::BAD_REQUEST);
-            assert!(body.contains("length limit exceeded"), "{body}");
+            assert!(body.contains("the body may have at most 16384 bytes"), "{body}");
+            for dry_run in [true, false] {
+                let path = format!("/caches/main/invalidate?dry_run={dry_run}&tag={}", "x".repeat(4_097));
+                let (status, problem) = client.post(&path).await;
+                assert_eq!(status, StatusCode::BAD_REQUEST);
+                assert!(problem["detail"].as_str().unwrap().contains("at most 4096"), "{problem}");
+            }
         })
         .await;
 }

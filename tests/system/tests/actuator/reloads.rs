@@ -150,7 +150,7 @@ async fn a_tier_shows_that_another_process_writes_the_rows_of_a_list() {
     }
     let cure = cure(&client).await;
     assert!(cure.starts_with("another process invalidates `draft:*`"), "{cure}");
-    assert!(cure.contains("`drafts_of:{owner_id}`"), "{cure}");
+    assert!(cure.contains(r#""drafts_of:{owner_id}""#), "{cure}");
 }
 
 #[tokio::test]

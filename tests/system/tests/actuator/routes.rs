@@ -127,6 +127,8 @@ async fn wrong_parameters_of_writes_change_nothing() {
                 ("/caches/main/invalidate", "{\"tag\": 7}", "invalid type: integer `7`"),
                 ("/caches/main/invalidate", "{\"tag\": ", "EOF while parsing"),
                 ("/caches/main/flush?dry=true", "", "unknown field `dry`"),
+                ("/caches/main/flush?dry_run=true", "{}", "but not in both"),
+                ("/caches/main/invalidate?dry_run=true", "{\"prefix\": \"\"}", "but not in both"),
                 ("/functions/shop.price/bypass", "", seconds),
                 ("/functions/shop.price/bypass?for_s=0", "", seconds),
                 ("/functions/shop.price/bypass?for_s=86401", "", seconds),

@@ -6,8 +6,7 @@ use super::client::{Shelf, Shop, change_price, price};
 
 /// Fields of the samples that only a cluster, a second tier, a cache bounded by bytes or a completed
 /// simulation has.
-const ELSEWHERE: [&str; 8] =
-    ["owner", "tier", "since", "lost_ms", "node", "capacity_bytes", "sampled", "sizes"];
+const ELSEWHERE: [&str; 6] = ["since", "lost_ms", "node", "capacity_bytes", "sampled", "sizes"];
 
 /// Checks that `real` has every field of `sample`, with a value of the same type. `null` is allowed where the
 /// page expects it.

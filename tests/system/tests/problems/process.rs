@@ -90,7 +90,7 @@ async fn scenario() {
 }
 
 pub(crate) async fn print_report(runtime: &Runtime) {
-    let routes = runtime.sync_scope(|| HydraCacheActuator::discover().routes());
+    let routes = runtime.sync_scope(|| HydraCacheActuator::discover().show_keys().routes());
     let answer = routes.oneshot(Request::get("/health").body(Body::empty()).unwrap()).await.unwrap();
     let health: Value =
         serde_json::from_slice(&to_bytes(answer.into_body(), 1 << 24).await.unwrap()).unwrap();

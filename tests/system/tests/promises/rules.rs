@@ -317,7 +317,11 @@ fn competitors(place: Place) -> Vec<hydracache::TypedCache<u8>> {
 }
 
 pub(crate) fn load_has_a_span(cell: Cell) {
-    _ = tracing::subscriber::set_global_default(tracing_subscriber::registry());
+    use tracing_subscriber::layer::SubscriberExt as _;
+
+    // At the level TRACE, no later hit in this process would use a thread-local cache.
+    let subscriber = tracing_subscriber::registry().with(tracing::level_filters::LevelFilter::INFO);
+    _ = tracing::subscriber::set_global_default(subscriber);
     let world = World::new(cell);
     assert_eq!(world.near(inner(cell.entrance, false)), world.old);
     assert_eq!(*world.row.span.lock().unwrap(), Some("cache.load"));

@@ -58,8 +58,9 @@ async fn an_owner_that_hangs_is_avoided_but_one_that_is_always_slow_is_not() {
 
 /// Waits until a route of the actuator contains a text, and returns its answer.
 async fn until_shown(node: &Node, route: &str, text: &str) -> String {
-    let routes =
-        HydraCacheActuator::new(HydraCacheRegistry::new().with_cache("main", node.cache.clone())).routes();
+    let routes = HydraCacheActuator::new(HydraCacheRegistry::new().with_cache("main", node.cache.clone()))
+        .show_keys()
+        .routes();
     let (began, mut pace) = (Instant::now(), tokio::time::interval(Duration::from_millis(100)));
     loop {
         let answer = routes.clone().oneshot(Request::get(route).body(Body::empty()).unwrap()).await.unwrap();

@@ -32,7 +32,9 @@ impl Node {
     pub(super) fn new(cache: HydraCache, loader: Arc<Loader>) -> Result<Self> {
         let functions = Runtime::builder().cache(cache.clone()).provide(Arc::clone(&loader)).build()?;
         functions.serve_peers();
-        let actuator = HydraCacheActuator::new(HydraCacheRegistry::from(functions.clone())).routes();
+        // The keys are those of the scenarios, and the sandbox has its own token.
+        let actuator =
+            HydraCacheActuator::new(HydraCacheRegistry::from(functions.clone())).show_keys().routes();
         Ok(Self { name: loader.node.clone(), cache, functions, loader, actuator })
     }
 
@@ -59,6 +61,6 @@ impl Node {
             sender.send(to_bytes(response.into_body(), usize::MAX).await)
         });
         let explanation: Value = serde_json::from_slice(&body.recv().ok()?.ok()?).ok()?;
-        explanation["last_lookup"]["reason"].as_str().or(explanation["reason"].as_str()).map(str::to_owned)
+        explanation["last_miss"]["reason"].as_str().or(explanation["reason"].as_str()).map(str::to_owned)
     }
 }

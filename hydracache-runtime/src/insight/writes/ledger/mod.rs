@@ -72,6 +72,8 @@ struct Counts {
     invalidations: Tally<Arc<Invalidation>, 12>,
     /// By the namespace of the function.
     reloads: BTreeMap<&'static str, Tally<Reload, 64>>,
+    /// For each function, the latest invalidation that has ended one of its entries, reloaded or not.
+    last_effective: BTreeMap<&'static str, Arc<Invalidation>>,
 }
 
 #[derive(Debug)]
@@ -104,6 +106,8 @@ pub(super) struct Statement {
     pub(super) invalidations: Sample<Arc<Invalidation>>,
     /// Those of one function.
     pub(super) reloads: Sample<Reload>,
+    /// The latest invalidation that has ended an entry of that function.
+    pub(super) last_effective: Option<Arc<Invalidation>>,
 }
 
 impl Ledger {
@@ -129,6 +133,11 @@ impl Ledger {
             origin: account.origin,
             invalidations: counts.invalidations.sample(now),
             reloads: counts.reloads.get(namespace).unwrap_or(&none).sample(now),
+            last_effective: counts
+                .last_effective
+                .get(namespace)
+                .filter(|last| last.at >= start_of_window(now))
+                .cloned(),
         });
         all.collect()
     }
@@ -182,6 +191,12 @@ impl Tracer for Ledger {
         let is_traced = by_tag.as_ref().is_some_and(|reload| reload.age > 0);
         let untraced =
             if is_traced { Vec::new() } else { tags.iter().take(UNTRACED_TAGS).copied().collect() };
+        if is_traced
+            && let Some(Reload { cause, .. }) = &by_tag
+            && let Some(account) = &cause.account
+        {
+            books.counts_of(account, cause.at).last_effective.insert(namespace, Arc::clone(cause));
+        }
         if books.invalid.len() == INVALID_ENTRIES {
             books.older_invalid = std::mem::take(&mut books.invalid);
         }

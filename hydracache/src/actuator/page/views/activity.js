@@ -1,9 +1,10 @@
 //! What happens at this moment: loads in flight, and invalidations as they arrive.
 
 import { bar } from '../charts.js';
-import { area, button, empty, functionLink, isRead, keyLink, place, table } from '../components.js';
+import { area, button, empty, functionLink, isRead, place, table } from '../components.js';
 import { h } from '../dom.js';
 import { count, duration, plural, time } from '../format.js';
+import { invalidateTag, keyLink } from '../keys.js';
 
 export const activity = {
   title: () => 'Activity',
@@ -17,15 +18,15 @@ export const activity = {
 
 // ------------------------------------------------------------------------------------------ loads in flight
 
-function loading(loads, { cluster }) {
+function loading(loads, root) {
   const question = 'What is loading right now?';
   if (!loads.length) return area({ question, level: 1, answer: 'Nothing. Most loads end before this page can ask.' });
   const oldestFirst = [...loads].sort((a, b) => b.age_ms - a.age_ms);
   const waiting = loads.reduce((total, load) => total + load.waiting, 0);
   const longest = Math.max(...loads.map((load) => Math.max(load.age_ms, load.usual_ms)));
   const columns = [
-    { label: 'Key', kind: 'first', cell: (load) => keyLink(load.key) },
-    { label: 'Function', kind: 'wide', cell: (load) => functionLink(load.function) },
+    { label: 'Key', kind: 'first', cell: (load) => keyLink(load.key, root) },
+    { label: 'Function', kind: 'wide', cell: (load) => load.function && functionLink(load.function) },
     { label: 'Age', kind: 'number', cell: (load) => duration(load.age_ms) },
     {
       label: 'Compared with usual',
@@ -50,7 +51,7 @@ function loading(loads, { cluster }) {
             )
           : count(load.waiting),
     },
-    cluster && { label: 'Node', kind: 'wider', cell: (load) => load.node },
+    root.cluster && { label: 'Node', kind: 'wider', cell: (load) => load.node },
   ].filter(Boolean);
   return area(
     {
@@ -112,40 +113,39 @@ function busiest(events) {
 
 const quiet = ({ filter }) =>
   filter === 'load_failed'
-    ? empty('No load has failed since you opened this page.')
+    ? empty('No failed load is recorded.')
     : empty(
-        'No invalidations yet.',
+        'No invalidation is recorded.',
         'They appear here as soon as an annotated write, a tag or a person removes entries.',
       );
 
-const columns = ({ cluster }) =>
+const author = ({ by, function: name }) => (by ? h('b', null, by) : h('span', { class: 'name' }, name));
+
+const columns = (root) =>
   [
     { label: 'Time', kind: 'time', cell: (event) => time(event.at) },
-    { label: 'What', kind: 'first', cell: what },
+    { label: 'What', kind: 'first', cell: (event) => [what(event, root), h('small', { class: 'narrow' }, 'by ', author(event))] },
     {
       label: 'Entries',
-      kind: 'number',
+      kind: 'number wide',
       hint: 'Entries that this removed; – where the cache does not count them',
       cell: (event) => (event.entries == null ? '–' : count(event.entries)),
     },
-    {
-      label: 'By',
-      kind: 'wide',
-      cell: (event) => (event.by ? h('b', null, event.by) : h('span', { class: 'name' }, event.function)),
-    },
+    { label: 'By', kind: 'wide', cell: author },
     {
       label: 'Source',
       kind: 'wider',
-      cell: (event) => place(event) ?? h('span', { class: 'quiet' }, event.by ? 'from this page' : '–'),
+      cell: (event) => place(event) ?? h('span', { class: 'quiet' }, event.by ? 'through the actuator' : '–'),
     },
-    cluster && { label: 'Node', kind: 'wider', cell: (event) => event.node },
+    root.cluster && { label: 'Node', kind: 'wider', cell: (event) => event.node },
+    root.writes && !root.hidden && { label: 'Action', kind: 'number', cell: ({ scope, target, cache }) => scope === 'tag' && invalidateTag(target, cache) },
   ].filter(Boolean);
 
-function what({ kind, scope, target, error }) {
+function what({ kind, scope, target, error }, root) {
   if (kind === 'load_failed')
-    return [h('span', { class: 'scope error' }, 'failed'), keyLink(target), h('span', { class: 'quiet' }, ` ${error}`)];
+    return [h('span', { class: 'scope error' }, 'failed'), keyLink(target, root), error && h('small', { class: 'cause' }, error)];
   return [
     h('span', { class: 'scope' }, scope),
-    scope === 'key' ? keyLink(target) : h('span', { class: 'text-key' }, target),
+    scope === 'key' ? keyLink(target, root) : h('span', { class: 'text-key', title: target }, target),
   ];
 }

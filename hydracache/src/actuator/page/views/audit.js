@@ -1,20 +1,22 @@
 //! The top of the overview while an audit runs: were the answers right, and if not, what is the cure.
 
-import { area, code, keyLink, prose, shortName } from '../components.js';
+import { area, code, prose, shortName } from '../components.js';
 import { h } from '../dom.js';
 import { count, period, spell } from '../format.js';
+import { keyLink } from '../keys.js';
 
-export function audit({ dry_run: isDry, checked, outdated, inconclusive, functions }, coverage, { totals, window_s: window }) {
+export function audit({ dry_run: isDry, checked, outdated, inconclusive, functions }, coverage, { totals, window_s: window }, root) {
   const were = isDry ? 'would have been' : 'were';
   const verdict = `${count(outdated)} of ${count(checked)} checked answers ${were} stale.`;
   const open = inconclusive > 0 && ` ${count(inconclusive)} could not be decided.`;
   const effect = totals.saved_ms < 0 ? 'added' : 'saved';
-  const saving = ` The cache would have ${effect} ${spell(Math.abs(totals.saved_ms))} of waiting ${period(window)}.`;
+  const amount = totals.saved_ms ? `${spell(Math.abs(totals.saved_ms))} of` : 'no';
+  const saving = ` The cache would have ${effect} ${amount} waiting ${period(window)}.`;
   const question = isDry ? 'Dry run: is the cache safe, and worth it?' : 'Are the answers right?';
   const { hidden_differences: hidden, not_cloneable: notCloneable } = coverage;
   return area(
     { question, answer: [verdict, open, isDry && saving], level: isDry ? 1 : 2 },
-    functions.filter((fn) => fn.latest).map(finding),
+    functions.filter((fn) => fn.latest).map((fn) => finding(fn, root)),
     functions.filter((fn) => fn.not_repeatable > 0).map(notRepeatable),
     functions.filter((fn) => fn.undecided + fn.failed + fn.skipped > 0).map(undecided),
     unseen(coverage.never_checked, 'Not checked so far: '),
@@ -26,14 +28,14 @@ export function audit({ dry_run: isDry, checked, outdated, inconclusive, functio
   );
 }
 
-const finding = ({ name, checked, outdated, max_age_s: age, latest }) =>
+export const finding = ({ name, checked, outdated, max_age_s: age, latest }, root) =>
   note(
     'error',
     [
       code(shortName(name)),
       ` had ${count(outdated)} of ${count(checked)} answers stale, up to ${spell(age * 1000)} old.`,
       ' The latest is ',
-      keyLink(latest.key),
+      keyLink(latest.key, root),
       latest.parts.length > 0 && [', where ', code(latest.parts[0]), ' differs'],
     ],
     `Likely cause: ${latest.likely_write}.`,
@@ -69,7 +71,7 @@ const unseen = (names, text, ...advice) =>
     names.length > SHOWN && `, and ${names.length - SHOWN} more`,
   ], ...advice);
 
-const note = (severity, text, ...advice) =>
+export const note = (severity, text, ...advice) =>
   h(
     'p',
     { class: 'note' },

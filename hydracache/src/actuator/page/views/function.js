@@ -1,9 +1,10 @@
 //! One function: why it misses, whether its TTL is right, how long its loads take, who invalidates it, what can be done.
 
 import { bar, flow, split } from '../charts.js';
-import { area, button, code, empty, facts, functionLink, link, place, prose, reasonsOf, REASONS, sharingCost, table } from '../components.js';
+import { area, button, code, empty, facts, functionLink, link, place, prose, reasonsOf, REASONS, sharingCost, table, TTL_FROM } from '../components.js';
 import { h } from '../dom.js';
 import { bytes, count, duration, fill, percent, period, plural, rate, spell } from '../format.js';
+import { finding } from './audit.js';
 
 export const functionView = {
   title: ({ argument }) => argument,
@@ -12,7 +13,7 @@ export const functionView = {
     const fn = data[`functions/${encodeURIComponent(route.argument)}`];
     if (fn.error) return empty(`No cached function is called ${route.argument}.`, link('#/', 'All functions'));
     return [
-      heading(fn, data.health, ui),
+      heading(fn, data.health, ui, root),
       h(
         'div',
         { class: 'columns' },
@@ -38,9 +39,11 @@ function neighbours({ reads, reads_keys: keys, read_by: readers }) {
   );
 }
 
-function heading(fn, health, ui) {
+function heading(fn, health, ui, root) {
   const ratio = fn.calls ? fn.hits / fn.calls : null;
-  const warning = health.warnings.find((each) => each.function === fn.name);
+  const warnings = health.warnings.filter((each) => each.function === fn.name);
+  // The audit names a function without its version.
+  const audited = health.audit?.functions.find(({ name, latest }) => latest && name === fn.name.replace(/ \(version \d+\)$/, ''));
   return h(
     'section',
     { class: 'keep' },
@@ -54,22 +57,24 @@ function heading(fn, health, ui) {
             'p',
             { class: 'because' },
             h('b', { class: 'saved' }, percent(ratio)),
-            ' of calls hit',
+            ` of ${plural(fn.calls, 'call')} hit`,
             usual(ratio, fn.since_start.hit_ratio),
             '. ',
             !fn.untimed_calls && [h('b', { class: fn.saved_ms < 0 ? 'lost' : 'saved' }, spell(fn.saved_ms)), ' saved and '],
             h('b', { class: 'lost' }, spell(fn.lost_ms)),
             ` lost ${period(fn.window_s)}.`,
           )
-        : h('p', { class: 'because' }, 'Not called since startup.'),
+        : h('p', { class: 'because' }, `Not called ${period(fn.window_s)}.`),
       sharingCost(fn),
-      warning &&
+      audited && finding(audited, root),
+      warnings.map((warning) =>
         h(
           'p',
           { class: 'note' },
           h('span', { class: `severity ${warning.old_values ? 'old' : warning.severity}`, 'aria-hidden': 'true' }),
           h('span', null, prose(`${warning.text}. `), h('span', { class: 'quiet' }, prose(`${warning.cure}.`))),
         ),
+      ),
     ),
     flow({
       id: fn.name,
@@ -89,7 +94,7 @@ const usual = (ratio, before) => (Math.abs(ratio - before) > 0.02 ? `, ${percent
 function misses(fn) {
   const reasons = reasonsOf(fn);
   if (!reasons.length)
-    return area({ question: 'Why did it miss?', answer: fn.calls ? 'It did not.' : 'It was never called.' });
+    return area({ question: 'Why did it miss?', answer: fn.calls ? 'It did not.' : 'There were no calls.' });
   const [[top, most]] = reasons;
   const columns = [
     { label: 'Reason', cell: ([reason]) => REASONS[reason][0] },
@@ -103,7 +108,7 @@ function misses(fn) {
   );
 }
 
-function ttl({ reloads, ttl_ms: ttlMs, options, missed, misses: all, calls }) {
+function ttl({ reloads, gap_ms: gap, ttl_ms: ttlMs, options, missed, misses: all, calls }) {
   const question = 'Is the TTL right?';
   if (ttlMs === 0) return area({ question, answer: 'It is zero: the function stores nothing.' });
   if (ttlMs == null && options.ttl) return area({ question, answer: ['Each load computes it: ', code(options.ttl)] });
@@ -112,12 +117,14 @@ function ttl({ reloads, ttl_ms: ttlMs, options, missed, misses: all, calls }) {
     return area({ question, answer: 'No TTL would help: hardly any key is asked for twice.' });
   if (missed.first > all * 0.9)
     return area({ question, answer: 'A longer one would not help: nearly all misses were for new keys.' });
+  if (gap > ttlMs)
+    return area({ question, answer: `No. Entries expire after ${spell(ttlMs)}, before they are used again.` }, uses(gap));
   if (reloads.not_compared)
     return area({ question, answer: prose(`Reloads are not compared, because ${reloads.not_compared}.`) });
-  if (!reloads.sampled) return area({ question, answer: 'Too few reloads to tell.' });
+  if (!reloads.sampled) return area({ question, answer: 'Too few reloads to tell.' }, uses(gap));
   const same = reloads.unchanged / reloads.sampled;
   return area(
-    { question, answer: missed.invalidated > all / 2 ? tagAnswer(same) : ttlAnswer(same, reloads.gap_p50_ms, ttlMs) },
+    { question, answer: missed.invalidated > all / 2 ? tagAnswer(same) : ttlAnswer(same) },
     h(
       'div',
       { class: 'gauge' },
@@ -129,13 +136,12 @@ function ttl({ reloads, ttl_ms: ttlMs, options, missed, misses: all, calls }) {
         h('span', { class: 'key saved' }, `${percent(1 - same, 0)} brought a new one`),
       ),
     ),
-    h(
-      'p',
-      { class: 'quiet' },
-      `From ${count(reloads.sampled)} sampled reloads. TTL ${spell(ttlMs)}; the same key is used again after ${duration(reloads.gap_p50_ms)} (median).`,
-    ),
+    h('p', { class: 'quiet' }, `From ${count(reloads.sampled)} sampled reloads, with a TTL of ${spell(ttlMs)}.`),
+    uses(gap),
   );
 }
+
+const uses = (gap) => gap > 0 && h('p', { class: 'quiet' }, `On average, the uses of a key are ${duration(gap)} apart.`);
 
 /** Where invalidations remove most entries, the TTL is not what to change. */
 const tagAnswer = (same) =>
@@ -143,19 +149,23 @@ const tagAnswer = (same) =>
     ? 'It hardly matters: entries are invalidated long before they expire, and most had not changed.'
     : 'It hardly matters: entries are invalidated long before they expire, and rightly so.';
 
-function ttlAnswer(same, gap, ttlMs) {
-  if (gap > ttlMs) return `No. Entries expire after ${spell(ttlMs)}, before they are used again.`;
+function ttlAnswer(same) {
   if (same > 0.8) return 'It could be longer: most reloads returned the value that was already there.';
   return same < 0.2
     ? 'Check it: values change faster than they are reloaded, so callers may see stale ones.'
     : 'Yes. Reloads often bring a new value, and entries live long enough to be used.';
 }
 
-function invalidators({ invalidated_by: list, reads, reads_keys: keys }) {
+/** A closure arrives as its text, and an expression in a list is in braces. */
+const areComputed = (tags) => !Array.isArray(tags) || tags.some((tag) => /^\{.*\}$/s.test(tag));
+
+function invalidators({ invalidated_by: list, tags, reads, reads_keys: keys }) {
   const question = 'What invalidates it?';
+  if (!list.length && areComputed(tags))
+    return area({ question, answer: 'Its tags are computed, so a write shows here once it has removed an entry.' });
   if (!list.length && reads.length + keys.length > 0)
     return area({ question, answer: 'Whatever invalidates the values that it reads.' });
-  if (!list.length) return area({ question, answer: 'Nothing. Entries stay until their TTL expires.' });
+  if (!list.length) return area({ question, answer: 'No attribute invalidates it, and no other invalidation is recorded.' });
   const columns = [
     { label: 'Function', cell: (each) => [h('span', { class: 'name' }, each.function), ' ', place(each)] },
     { label: 'Clears', kind: 'wide', cell: (each) => code(each.target) },
@@ -166,7 +176,7 @@ function invalidators({ invalidated_by: list, reads, reads_keys: keys }) {
   const [most] = list;
   const times = most.per_minute > 0 && most.per_minute < 1 ? 'less than once' : plural(Math.round(most.per_minute), 'time');
   return area(
-    { question, answer: `${most.function}, ${times} a minute.` },
+    { question, answer: most.per_minute > 0 ? `${most.function}, ${times} a minute.` : `${most.function} can. No recent run is recorded.` },
     table({ label: 'Invalidators', columns, rows: list, keyOf: (each) => `${each.function} ${each.file}:${each.line}`, kind: 'plain wraps' }),
   );
 }
@@ -201,11 +211,19 @@ function asWritten(value) {
   return isString ? `"${value}"` : value;
 }
 
+/** A time in the largest unit that divides it. */
+function asDeclared(ms) {
+  const units = [[3_600_000, 'h'], [60_000, 'm'], [1000, 's'], [1, 'ms']];
+  const [size, unit] = units.find(([size]) => ms >= size && ms % size === 0) ?? [1000, 's'];
+  return `${ms / size}${unit}`;
+}
+
 function definition(fn) {
   const belongings = facts(
     [
       ['Source', place(fn)],
       ['Cache', fn.cache],
+      ['TTL', fn.ttl_from !== 'attribute' && fn.ttl_ms != null && spell(fn.ttl_ms), TTL_FROM[fn.ttl_from]],
       ['Entries', !fn.query && count(fn.entries)],
       ['Memory', !fn.query && bytes(fn.weight_bytes)],
       ['Own size', fn.own_size != null && fill(fn.own_size)],
@@ -221,7 +239,7 @@ function definition(fn) {
   const lines = [
     ['key', `"${fn.key}"`],
     ['tags', tags],
-    ['ttl', fn.ttl_ms != null ? `"${duration(fn.ttl_ms).replace('\u00a0', '').replace('min', 'm')}"` : (computedTtl ?? false)],
+    ['ttl', fn.declared_ttl_ms != null ? `"${asDeclared(fn.declared_ttl_ms)}"` : (computedTtl ?? false)],
     ...Object.entries(others).map(([name, value]) => [name, value === 'true' ? null : asWritten(value)]),
   ];
   const text = lines
@@ -259,6 +277,7 @@ function actions(fn, root) {
       ),
       button('Refresh entries…', `ask refresh ${encodeURIComponent(cache)} ${name}`),
       button('Invalidate entries…', `ask invalidate ${encodeURIComponent(cache)} ${name}`, { class: 'danger' }),
+      button('Invalidate a tag…', `tag ${encodeURIComponent(cache)} ${areComputed(fn.tags) ? '' : (fn.tags[0] ?? '')}`, { class: 'danger' }),
     ),
     h('p', { class: 'quiet' }, 'Each shows what would happen first, and is logged with your name.'),
   );

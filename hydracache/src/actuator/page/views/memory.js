@@ -1,16 +1,17 @@
 //! What more memory would bring, and who uses what there is.
 
 import { bar } from '../charts.js';
-import { area, empty, functionLink, functionPath, keyLink, prose, shortName, table } from '../components.js';
+import { area, empty, functionLink, functionPath, prose, shortName, table } from '../components.js';
 import { h } from '../dom.js';
-import { bytes, count, duration, fill, percent, rate } from '../format.js';
+import { bytes, count, duration, fill, percent, rate, spell } from '../format.js';
+import { keyLink, printed } from '../keys.js';
 
 export const memory = {
   title: () => 'Memory',
   readsEachCache: true,
   reads: ({ root }) => root.caches.map((cache) => `caches/${encodeURIComponent(cache)}/diagnostics`),
   render({ data, root }) {
-    const shown = root.caches.map((cache) => ofCache(data[`caches/${encodeURIComponent(cache)}/diagnostics`], root.caches.length > 1));
+    const shown = root.caches.map((cache) => ofCache(data[`caches/${encodeURIComponent(cache)}/diagnostics`], root));
     return [root.omitted_caches && omitted(root.omitted_caches), shown];
   },
 };
@@ -22,10 +23,10 @@ const omitted = (caches) =>
     prose(`Caches that neither this page nor the metrics show: ${count(caches)}. Mark short-lived ones \`standalone()\` to make room.`),
   );
 
-const ofCache = (cache, named) => [
-  named && h('h1', { class: 'title' }, cache.name),
+const ofCache = (cache, root) => [
+  root.caches.length > 1 && h('h1', { class: 'title' }, cache.name),
   whatIf(cache),
-  h('div', { class: 'columns even' }, h('div', null, users(cache)), h('div', null, largest(cache))),
+  h('div', { class: 'columns even' }, h('div', null, users(cache)), h('div', null, largest(cache, root))),
 ];
 
 // ------------------------------------------------------------------------------------------------- what if
@@ -60,7 +61,9 @@ function whatIf(cache) {
       h(
         'p',
         { class: 'quiet' },
-        `The simulation started when you opened this page and needs about ${left} s of traffic.`,
+        left == null
+          ? 'The simulation waits for traffic: it has sampled no call so far.'
+          : `The simulation needs about ${spell(left * 1000)} more at the present traffic.`,
       ),
       ownSizeHint(),
     );
@@ -138,18 +141,18 @@ function users({ functions, weight_bytes: all }) {
   );
 }
 
-function largest({ largest: entries }) {
+function largest({ largest: entries }, root) {
   if (!entries.length) return null;
   const columns = [
-    { label: 'Key', kind: 'first', cell: (entry) => keyLink(entry.key) },
+    { label: 'Key', kind: 'first', cell: (entry) => keyLink(entry.key, root) },
     { label: 'Size', kind: 'number', cell: (entry) => bytes(entry.weight_bytes) },
-    { label: 'Hits', kind: 'number', cell: (entry) => count(entry.hits) },
+    { label: 'Hits', kind: 'number', hint: 'At least: each thread reports its hits in batches', cell: (entry) => `≥\u00a0${count(entry.hits)}` },
     { label: 'Age', kind: 'number wide', cell: (entry) => duration(entry.age_ms) },
   ];
   return area(
     {
       question: 'Which entries are the largest?',
-      answer: `${entries[0].key} takes ${bytes(entries[0].weight_bytes)}.`,
+      answer: `${printed(entries[0].key)} takes ${bytes(entries[0].weight_bytes)}.`,
     },
     table({ label: 'Largest entries', columns, rows: entries, keyOf: (entry) => entry.key, kind: 'plain' }),
   );

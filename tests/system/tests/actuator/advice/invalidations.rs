@@ -40,7 +40,39 @@ async fn the_tag_of_one_row_is_not_called_too_wide_and_its_entries_have_their_ow
     let warning = with_single_rows(1).await.remove(0);
     let cure = warning["cure"].as_str().unwrap();
     assert!(warning["text"].as_str().unwrap().ends_with("entries live 50 s"), "{warning}");
-    assert!(!cure.contains("narrower") && cure.contains("this function's tags with a `ttl`"), "{cure}");
+    assert!(!cure.contains("narrower") && cure.contains("keep the invalidation"), "{cure}");
+    assert!(!cure.contains("`ttl`"), "that would delay a revocation: {cure}");
+}
+
+#[cached(tags = ["members_of:{club}"])]
+fn role(club: u64) -> u64 {
+    club
+}
+
+#[cached]
+fn may_write(club: u64) -> bool {
+    role(club) > 0
+}
+
+#[cached]
+fn menu(club: u64) -> bool {
+    may_write(club)
+}
+
+#[invalidates(tags = ["members_of:{club}"])]
+fn set_role(club: u64) {}
+
+#[tokio::test]
+async fn the_hits_of_its_cached_callers_count_for_a_function() {
+    let with_reads = async |reads: usize| {
+        advice(local(), async |_, _| {
+            (0..reads).for_each(|_| _ = menu(1));
+            set_role(1);
+        })
+        .await
+    };
+    assert!(with_reads(1).await.contains_key("invalidated_often"));
+    assert_eq!(with_reads(100).await, Cures::default());
 }
 
 #[derive(Clone, HydraCacheEntity)]

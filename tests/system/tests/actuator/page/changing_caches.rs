@@ -20,7 +20,9 @@ async fn page() -> (Arc<Mutex<Value>>, String) {
     for name in ["one", "two", "late"] {
         registry = registry.with_cache(name, HydraCache::local().name(name).build());
     }
-    let root = Arc::new(Mutex::new(json!({"application": "shop", "started": 0, "caches": ["one", "two"]})));
+    let root = Arc::new(Mutex::new(
+        json!({"application": "shop", "started": 0, "now": 1, "caches": ["one", "two"]}),
+    ));
     let listed = Arc::clone(&root);
     let routes = Router::new().route("/application", get(async move || Json(listed.lock().unwrap().clone())));
     let page = serve(routes.fallback_service(HydraCacheActuator::new(registry).routes())).await;
@@ -31,11 +33,13 @@ async fn page() -> (Arc<Mutex<Value>>, String) {
 async fn the_memory_view_follows_the_caches_and_counts_the_omitted_ones() {
     let test = async |browser: &Browser, root: &Arc<Mutex<Value>>| {
         browser.until(&format!("{TITLES} === 'one,two'")).await;
-        *root.lock().unwrap() = json!({"caches": ["one", "just dropped", "late"], "omitted_caches": 68});
+        root.lock().unwrap()["caches"] = json!(["one", "just dropped", "late"]);
+        root.lock().unwrap()["omitted_caches"] = json!(68);
         browser.until(&format!("{TITLES} === 'one,late'")).await;
         browser.until("document.body.innerText.includes('nor the metrics show: 68')").await;
         // Otherwise the next poll would add a message after the console has been read.
-        *root.lock().unwrap() = json!({"caches": ["one"]});
+        root.lock().unwrap()["caches"] = json!(["one"]);
+        root.lock().unwrap()["omitted_caches"] = Value::Null;
         browser.until("!document.body.innerText.includes('nor the metrics show')").await;
         let messages = browser.console().await;
         assert!(messages.iter().all(|line| line.contains("404")), "only the dropped cache: {messages:?}");

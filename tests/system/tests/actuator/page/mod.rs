@@ -4,6 +4,9 @@ mod changing_caches;
 #[cfg(feature = "cluster")]
 mod cluster;
 mod computed_times;
+mod explain;
 mod memoized;
 mod nginx;
+mod outages;
 mod replicas;
+mod token;

@@ -48,7 +48,10 @@ struct Application {
 impl Application {
     async fn start() -> Self {
         let runtime = Runtime::builder().cache(HydraCache::local()).build().unwrap();
-        let routes = HydraCacheActuator::new(runtime.clone().into()).writes(BearerToken::new(TOKEN)).routes();
+        let routes = HydraCacheActuator::new(runtime.clone().into())
+            .writes(BearerToken::new(TOKEN))
+            .show_keys()
+            .routes();
         runtime.sync_scope(|| note(1));
         let port = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = port.local_addr().unwrap();
@@ -182,10 +185,9 @@ async fn invalidate_with_token(browser: &Browser) {
     browser.click_until("Invalidate entries…", "document.querySelector('dialog[open] [name=token]')").await;
     browser.write("input[name=token]", "wrong\n").await;
     browser.until("document.querySelector('dialog').textContent.includes('That token was refused')").await;
-    browser.run("document.querySelector('input[name=token]').value = ''").await;
     browser.write("input[name=token]", &format!("{TOKEN}\n")).await;
     browser.click("Invalidate 1 entry").await;
-    browser.until_message("Done: invalidate").await;
+    browser.until_message("Invalidated 1 entry.").await;
     browser.show("activity").await;
     browser.until("document.querySelector('.events').textContent.includes('an operator')").await;
     assert_eq!(browser.value("document.querySelector('.silence')").await, serde_json::Value::Null);

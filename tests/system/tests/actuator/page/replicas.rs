@@ -14,7 +14,7 @@ use crate::reloads::{read_beside, replicas};
 async fn page_with_waits() -> String {
     let shelf = distant();
     let _cache = shelf.runtime.enter();
-    let routes = HydraCacheActuator::discover().routes();
+    let routes = HydraCacheActuator::discover().show_keys().routes();
     requests(&shelf, 100, 1).await;
     serve(routes).await
 }
@@ -23,7 +23,7 @@ async fn page_beside_worker() -> String {
     let bus = Arc::new(InMemoryInvalidationBus::default());
     let [reader, worker] = replicas(|| HydraCache::local().shared_invalidation_bus(bus.clone()));
     let _cache = reader.enter();
-    let routes = HydraCacheActuator::discover().routes();
+    let routes = HydraCacheActuator::discover().show_keys().routes();
     read_beside(&worker).await;
     serve(routes).await
 }
