@@ -1,6 +1,6 @@
 //! Documents that are wrong, false, too large or endless.
 
-use super::{PROGRAM, assert_contains, command, output};
+use super::{COURSE, PROGRAM, assert_contains, command, files, output};
 
 /// The program gets one second of processor time, which other work on the machine does not use up.
 #[track_caller]
@@ -39,6 +39,42 @@ fn a_mistake_names_its_line_and_what_was_meant() {
 }
 
 #[test]
+fn the_probable_word_is_suggested() {
+    assert_step_fails("action: HANG", "unknown word `HANG`; did you mean `hang`?");
+    assert_step_fails("action: set, key: a", "unknown word `set`; did you mean `put`?");
+    assert_fails(
+        &ending_with("setup: { options: { TTL: 1s } }"),
+        "line 4: unknown field `TTL`; did you mean `ttl`?",
+    );
+    assert_fails(&ending_with("assertions: [{ metric: hits, op: eqq, value: 1 }]"), "did you mean `eq`?");
+    let comma = ending_with("setup: { rows: { price: $1,000 } }");
+    assert_fails(&comma, "line 4: a value is missing here; if a text contains a comma, put it in quotes");
+}
+
+#[test]
+fn a_mistake_in_a_block_is_blamed_on_its_own_line() {
+    let setup = "setup:\n  load_time: 1s\n  options:\n    ttl: 0s";
+    assert_fails(&ending_with(setup), "line 7: `ttl` must be above zero");
+    let step = "  - action: read\n    key: a\n    node: x\nsetup: { nodes: [a, b] }";
+    assert_fails(&ending_with(step), "line 6: unknown node `x`; use one of a, b");
+}
+
+#[test]
+fn each_missing_brace_of_the_course_is_blamed_on_its_line() {
+    let mut cases = 0;
+    for file in files(COURSE).iter().filter(|file| !file.contains("golden")) {
+        let text = std::fs::read_to_string(file).unwrap();
+        for (at, _) in text.match_indices("}\n") {
+            let line = text[..at].lines().count();
+            let broken = format!("{}{}", &text[..at], &text[at + 1..]);
+            assert_fails(&broken, &format!("line {line}: the `{{` in this line is never closed"));
+            cases += 1;
+        }
+    }
+    assert!(cases > 100, "{cases}");
+}
+
+#[test]
 fn each_kind_of_assertion_can_fail() {
     let read = |expectation| format!("action: load-user, id: 42, {expectation}");
     assert_step_fails(&read("expected_value: Bob"), "expected “Bob”, but got “Ada”");
@@ -68,6 +104,9 @@ fn endless_scenarios_end() {
     assert_fails("name: Loop\nsteps: &again [*again]", "line 2: an alias stands inside");
     let crowd = "  - action: hang\n  - { action: read, key: a, callers: 200, background: true }";
     assert_fails(&(ending_with(crowd) + "  - { action: advance, time: 1d }"), "line 5: this step never ends");
+    let by_hand =
+        "  - action: hang\n  - { action: read, key: a, via: hand }\nsetup: { options: { load_timeout: 1s } }";
+    assert_fails(&ending_with(by_hand), "a read with `via: hand` ignores `load_timeout`");
     for setup in ["{}", "{ link: bus }"] {
         let hung = ending_with(&format!("  - action: hang\n  - {{ action: read, key: a }}\nsetup: {setup}"));
         assert_fails(&hung, "line 5: this step never ends, because the source hangs");

@@ -1,6 +1,7 @@
 //! A scenario as people write it.
 
 mod assertion;
+mod lines;
 mod parse;
 mod rules;
 mod setup;

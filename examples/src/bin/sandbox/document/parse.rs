@@ -6,15 +6,22 @@ use serde::Deserialize;
 use serde::de::{DeserializeOwned, IgnoredAny};
 use serde_saphyr::Spanned;
 
-use super::{Scenario, Step, rules};
+use super::{Scenario, Step, lines, rules};
 
 pub(crate) const MAX_BYTES: usize = 64 * 1024;
 
 /// Aliases count with what they stand for.
 const MAX_VALUES: usize = 10_000;
 
+const NO_VALUE: &str = "a value is missing here; if a text contains a comma, put it in quotes";
+
+/// Words of other caches, each with the action that does the same here.
+const SYNONYMS: [(&str, &str); 4] =
+    [("set", "put"), ("delete", "invalidate"), ("remove", "invalidate"), ("sleep", "advance")];
+
 /// How a message of the parser begins, and the text that replaces it.
-const CURES: [(&str, &str); 10] = [
+const CURES: [(&str, &str); 11] = [
+    ("cannot deserialize null", NO_VALUE),
     ("invalid u", "a whole number is needed here, such as `3`"),
     ("invalid boolean", "`true` or `false` is needed here"),
     ("expected string", "a text is needed here; put it in quotes"),
@@ -57,6 +64,11 @@ impl Scenario {
             return Err(Mistake { line: 1, text: too_large() });
         }
         let yaml = as_yaml(text);
+        if let Some(unclosed) = lines::unclosed_bracket(text)
+            && read::<IgnoredAny>(&yaml).is_err()
+        {
+            return Err(unclosed);
+        }
         let (mut scenario, places): (Self, Places) = (read(&yaml)?, read(&yaml)?);
         let lines = (scenario.steps.iter_mut().map(|step| &mut step.line))
             .chain(scenario.assertions.iter_mut().map(|assertion| &mut assertion.line))
@@ -65,7 +77,8 @@ impl Scenario {
         for (line, place) in lines.zip(found) {
             *line = place.referenced.line();
         }
-        rules::check(&scenario, places.setup.map_or(1, |place| place.referenced.line()))?;
+        rules::check(&scenario, places.setup.map_or(1, |place| place.referenced.line()))
+            .map_err(|mistake| lines::at_its_field(mistake, text))?;
         scenario.steps.iter_mut().for_each(Step::expand);
         Ok(Self { text: text.to_owned(), ..scenario })
     }
@@ -118,8 +131,12 @@ fn reword(message: &str) -> String {
 pub(crate) fn unknown(what: &str, found: &str, known: impl IntoIterator<Item = impl AsRef<str>>) -> String {
     let found: String = found.chars().take(60).collect();
     let known: Vec<_> = known.into_iter().map(|name| name.as_ref().to_owned()).collect();
-    match known.iter().map(|name| (strsim::damerau_levenshtein(&found, name), name)).min() {
-        Some((distance, name)) if distance <= name.len() / 3 => {
+    let lowercase = found.to_lowercase();
+    let synonym =
+        SYNONYMS.iter().find(|(word, own)| *word == lowercase && known.iter().any(|name| name == own));
+    let meant = synonym.map_or(lowercase.as_str(), |(_, own)| own);
+    match known.iter().map(|name| (strsim::damerau_levenshtein(meant, &name.to_lowercase()), name)).min() {
+        Some((distance, name)) if distance <= name.len().max(meant.len()) / 3 => {
             format!("unknown {what} `{found}`; did you mean `{name}`?")
         }
         Some(_) => format!("unknown {what} `{found}`; use one of {}", known.join(", ")),

@@ -10,11 +10,12 @@ const POLICY: &str = "default-src 'self'; base-uri 'none'; frame-ancestors 'none
 
 pub(super) const CLIENT: &str = include_str!("../page/client.js");
 
-const FILES: [(&str, &str, &str); 8] = [
+const FILES: [(&str, &str, &str); 9] = [
     ("", "html", include_str!("../page/index.html")),
     ("/lab.css", "css", include_str!("../page/lab.css")),
     ("/app.js", "javascript", include_str!("../page/app.js")),
     ("/client.js", "javascript", CLIENT),
+    ("/editor.js", "javascript", include_str!("../page/editor.js")),
     ("/link.js", "javascript", include_str!("../page/link.js")),
     ("/parts.js", "javascript", include_str!("../page/parts.js")),
     ("/picture.js", "javascript", include_str!("../page/picture.js")),

@@ -3,9 +3,10 @@
 import { say } from '/actuator/hydracache/ui/components.js';
 import { render } from '/actuator/hydracache/ui/dom.js';
 import * as client from './client.js';
+import * as editor from './editor.js';
 import { linkTo, textOf } from './link.js';
 import { partsOf } from './parts.js';
-import { course, notice, result, running, signIn } from './views.js';
+import { course, draft, notice, notRun, result, running, signIn } from './views.js';
 
 const STARTER = `name: My scenario
 setup:
@@ -25,17 +26,17 @@ assertions:
 `;
 
 const element = (id) => document.getElementById(id);
-const editor = element('text');
 
 /** `at` is the chosen event, or -1 for the whole picture. `visit` tells late answers from current ones. */
-const state = { lessons: null, next: null, report: null, parts: [], at: -1, visit: 0 };
+const state = { lessons: null, lesson: null, next: null, text: null, report: null, parts: [], at: -1, visit: 0 };
 
 async function open() {
   const visit = ++state.visit;
-  Object.assign(state, { report: null, at: -1 });
+  Object.assign(state, { lesson: null, report: null, at: -1 });
   render(element('mistake'));
   try {
     state.lessons ??= (await client.catalog()).files.filter(({ path }) => /^\d/.test(path));
+    element('editor').hidden = true; // It stays so if the link is damaged.
     const text = location.hash === '#new' ? STARTER : textOf(location.hash);
     element('editor').hidden = text === null;
     scrollTo(0, 0);
@@ -43,10 +44,10 @@ async function open() {
     else await play(text, visit);
   } catch (error) {
     if (visit !== state.visit) return;
-    if (error.status === 401) render(element('view'), signIn(client.getToken() !== null));
+    if (error.status === 401) render(element('view'), signIn(client.getToken() !== null, client.foreignCharacter()));
     else if (element('editor').hidden) render(element('view'), notice(error.message));
     else {
-      render(element('view'));
+      render(element('view'), notRun(state.lesson, state.next));
       showMistake(error);
     }
   }
@@ -54,11 +55,12 @@ async function open() {
 
 async function play(text, visit) {
   const number = state.lessons.findIndex((lesson) => lesson.text === text);
-  if (editor.value !== text) editor.value = text;
-  render(element('view'), running(state.lessons[number]));
+  Object.assign(state, { text, lesson: state.lessons[number], next: number >= 0 && state.lessons[number + 1] });
+  if (editor.show(text)) render(element('mistake'), draft());
+  render(element('view'), running(state.lesson));
   const report = await client.run(text);
   if (visit !== state.visit) return;
-  Object.assign(state, { report, parts: partsOf(report), next: number >= 0 && state.lessons[number + 1] });
+  Object.assign(state, { report, parts: partsOf(report) });
   choose(-1);
 }
 
@@ -71,15 +73,27 @@ function choose(at) {
 
 function showMistake({ message, line }) {
   render(element('mistake'), notice(message));
-  if (!line) return;
-  const lines = editor.value.split('\n');
-  const start = lines.slice(0, line - 1).reduce((length, text) => length + text.length + 1, 0);
-  editor.focus();
-  editor.setSelectionRange(start, start + (lines[line - 1]?.length ?? 0));
+  if (line) showLine(line, message);
+}
+
+function showLine(line, message = '') {
+  editor.goTo(line, message);
+  element('editor').scrollIntoView();
+}
+
+/** Runs a scenario, unless it has just run. Returns why its test would not pass, if it would not. */
+async function problemOf(text) {
+  try {
+    const { problems } = text === state.text && state.report ? state.report : await client.run(text);
+    return problems[0];
+  } catch (error) {
+    return error.message;
+  }
 }
 
 function keepInAddress() {
-  const link = linkTo(editor.value);
+  const link = linkTo(editor.text());
+  editor.forgetDraft();
   if (link !== location.hash) history.pushState(null, '', link);
 }
 
@@ -87,8 +101,16 @@ const actions = {
   choose: (at) => choose(Number(at)),
   back: () => choose(state.at - 1),
   forward: () => choose(state.at + 1),
+  line: (line) => showLine(Number(line)),
+  discard() {
+    editor.forgetDraft();
+    editor.show(state.text);
+    render(element('mistake'));
+  },
   run() {
     keepInAddress();
+    editor.forgetDraft();
+    editor.leave(); // So that the arrow keys step through the result.
     open();
   },
   async share() {
@@ -97,11 +119,16 @@ const actions = {
     say(`${isCopied ? 'Copied. The link' : 'The address bar'} holds the whole scenario.`);
   },
   async save() {
-    const code = await client.rustTest(editor.value).catch(showMistake);
+    const text = editor.text();
+    render(element('mistake'));
+    const code = await client.rustTest(text).catch(showMistake);
     if (!code) return;
+    const [, name] = code.match(/fn (scenario\w*)\(/);
     const href = URL.createObjectURL(new Blob([code]));
-    Object.assign(document.createElement('a'), { href, download: 'scenario.rs' }).click();
+    Object.assign(document.createElement('a'), { href, download: `${name}.rs` }).click();
     URL.revokeObjectURL(href);
+    const problem = await problemOf(text);
+    if (problem && text === editor.text()) render(element('mistake'), notice(`Saved, but the test will not pass: ${problem}`));
   },
   theme() {
     const { dataset } = document.documentElement;
@@ -118,12 +145,14 @@ addEventListener('click', ({ target }) => {
 
 addEventListener('keydown', (event) => {
   const hasModifier = event.ctrlKey || event.metaKey || event.altKey;
-  if (event.target === editor && hasModifier && event.key === 'Enter') actions.run();
+  if (editor.isEditor(event.target) && hasModifier && event.key === 'Enter') actions.run();
   const step = { ArrowLeft: actions.back, ArrowRight: actions.forward }[event.key];
-  if (!step || !state.report || hasModifier || event.target === editor) return;
+  if (!step || !state.report || hasModifier || editor.isEditor(event.target)) return;
   event.preventDefault();
   step();
 });
+
+addEventListener('input', () => render(element('mistake')));
 
 addEventListener('submit', (event) => {
   event.preventDefault();

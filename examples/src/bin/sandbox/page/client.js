@@ -1,12 +1,15 @@
 //! The routes of the sandbox that the page calls.
 
 export const getToken = () => sessionStorage.getItem('sandbox-token');
-export const setToken = (token) => sessionStorage.setItem('sandbox-token', token);
+export const setToken = (token) => sessionStorage.setItem('sandbox-token', token.trim());
+
+/** A character of the token that no header can carry, such as a typographic quote. */
+export const foreignCharacter = () => getToken()?.match(/[^ -~]/u)?.[0];
 
 /** Throws an error with the `status` of the answer, and the `line` of a mistake in a scenario. */
 async function call(method, path, body) {
   const token = getToken();
-  const headers = token ? { authorization: `Bearer ${token}` } : {};
+  const headers = token && !foreignCharacter() ? { authorization: `Bearer ${token}` } : {};
   const response = await fetch(path, { method, headers, body }).catch(() => {
     throw new Error('The sandbox does not answer. Is it still running?');
   });

@@ -20,6 +20,12 @@ export function partsOf({ timeline, steps }) {
   return parts.filter((events) => events.length > 0);
 }
 
+/** All events of the part that begins with the event `first`, including those that are not drawn. */
+export function wholePart({ timeline }, first) {
+  const end = timeline.findIndex(({ kind }, id) => id > first.id && kind === 'reset');
+  return timeline.slice(first.id, end < 0 ? undefined : end);
+}
+
 export const hiddenEvents = ({ timeline }) => Math.max(0, timeline.length - MAX_EVENTS);
 
 function clock(ms) {

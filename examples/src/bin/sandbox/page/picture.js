@@ -3,6 +3,7 @@
 
 import { button } from '/actuator/hydracache/ui/components.js';
 import { h } from '/actuator/hydracache/ui/dom.js';
+import { wholePart } from './parts.js';
 
 const LOOKS = {
   'cache-hit': 'hit',
@@ -40,12 +41,13 @@ export function picture(report, parts, chosen) {
   );
 }
 
-function part({ nodes, real_time }, scene) {
+function part(report, scene) {
+  const { nodes, real_time } = report;
   const callers = scene.events.filter(({ lane }) => lane.of === 'caller').map(({ lane }) => lane.name);
   return h(
     'div',
     { class: 'lab-part' },
-    chapters(scene),
+    chapters(scene, scene.chosen < 0 ? wholePart(report, scene.events[0]) : scene.past),
     distinct(callers).map((name) => lane(scene, name, isIn('caller', name))),
     nodes.map((name) => lane(scene, nodes.length > 1 ? `Node ${name}` : 'Cache', isIn('node', name))),
     lane(scene, 'Source', isIn('source')),
@@ -68,10 +70,10 @@ function stretches(events, describe) {
   return found.filter(({ what }) => what);
 }
 
-function chapters({ events, past }) {
+function chapters({ events }, scored) {
   const title = ({ first, last, what }) => h('b', { style: columns(first, last) }, h('span', null, what));
   const titles = stretches(events, ({ chapter }) => chapter).map(title);
-  return h('div', { class: 'lab-row lab-chapters' }, score(past), titles);
+  return h('div', { class: 'lab-row lab-chapters' }, score(scored), titles);
 }
 
 /** What a cache is judged by: how often it asked the source, and how often its answer was wrong. */

@@ -15,6 +15,7 @@ const LEGEND = [
   ['discarded', 'load discarded'],
   ['outage', 'outage'],
   ['bad', 'wrong value, or error'],
+  ['other', 'an answer, or another step'],
 ];
 
 const REAL_TIME = 'This one runs in real time. A cluster can take half a minute.';
@@ -23,6 +24,12 @@ const heading = (title, text) =>
   h('div', { class: 'lab-heading' }, h('h1', { class: 'title' }, title), h('p', null, prose(text)));
 
 export const notice = (text) => h('p', { class: 'silence' }, h('span', null, prose(text)));
+
+/** A problem of a run begins with its line, to which a button leads. */
+function problem(text) {
+  const [, line] = text.match(/^line (\d+):/) ?? [];
+  return h('p', { class: 'silence' }, h('span', null, prose(text)), line && button('Show the line', `line ${line}`));
+}
 
 export const course = (lessons) => [
   heading(
@@ -44,7 +51,7 @@ function lesson({ name, about, text, real_time }, at) {
   );
 }
 
-export const signIn = (wasRefused) => [
+export const signIn = (wasRefused, foreign) => [
   heading('This sandbox needs its token', 'It is the value of `--token` or `HYDRACACHE_SANDBOX_TOKEN`.'),
   h(
     'form',
@@ -58,7 +65,7 @@ export const signIn = (wasRefused) => [
     }),
     h('button', { class: 'solid' }, 'Sign in'),
   ),
-  wasRefused && notice('That is not the token of this sandbox.'),
+  wasRefused && notice(foreign ? `A token cannot contain ${foreign}. Paste it without quotes.` : 'That is not the token of this sandbox.'),
 ];
 
 export const running = (known) => [
@@ -66,11 +73,19 @@ export const running = (known) => [
   h('p', { class: 'loading quiet', role: 'status' }, 'Running… ', known?.real_time && REAL_TIME),
 ];
 
+const nextLink = (next) => next && h('a', { class: 'saved', href: linkTo(next.text) }, `Next: ${next.name}`);
+
+/** A lesson that cannot run here, as without Redis, can still be read. */
+export const notRun = (known, next) => known && [heading(known.name, known.about), h('p', { class: 'area' }, nextLink(next))];
+
+export const draft = () =>
+  h('p', { class: 'info' }, 'Your edits are kept, but have not run yet.', button('Discard them', 'discard'));
+
 export function result({ report, parts, at, next }) {
   const key = ([look, text]) => h('span', { 'data-look': look }, h('i'), text);
   return [
     heading(report.name, report.about),
-    report.problems.map(notice),
+    report.problems.map(problem),
     h(
       'div',
       { class: 'lab-story' },
@@ -111,7 +126,7 @@ function checks({ passed, assertions, timeline_assertions, counters, latency }, 
     {
       question: 'Did it go as the scenario expects?',
       answer: `${passed ? 'Yes' : 'No'}. ${numbers}`,
-      aside: next && h('a', { class: 'saved', href: linkTo(next.text) }, `Next: ${next.name}`),
+      aside: nextLink(next),
     },
     [...assertions, ...timeline_assertions].map(check),
   );

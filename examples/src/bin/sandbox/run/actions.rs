@@ -3,7 +3,7 @@
 use anyhow::{Context as _, Result};
 
 use super::listeners::Listener;
-use super::player::Player;
+use super::player::{Player, event};
 use super::report::Answer;
 use crate::document::{Action, Kind, Span, Step, counter_of, word};
 use crate::kit::settle;
@@ -17,9 +17,15 @@ impl Player {
             A::Get => return self.get(step, crowd).await,
             A::Contains => {
                 let node = self.node(step)?;
-                return Ok(Answer::found(
-                    node.cache.contains_key(node.stored_key(step.key(), step.via())).await,
-                ));
+                let is_there = node.cache.contains_key(node.stored_key(step.key(), step.via())).await;
+                let (label, verb) = if is_there { ("is cached", "has a") } else { ("not cached", "has no") };
+                self.record_answer(
+                    step,
+                    crowd,
+                    label,
+                    format!("The cache {verb} fresh value for `{}`.", step.key()),
+                );
+                return Ok(Answer::found(is_there));
             }
             A::Invalidate | A::InvalidateUser | A::Flush => return self.invalidate(step).await,
             A::Put => self.put(step).await?,
@@ -44,10 +50,17 @@ impl Player {
             }
             A::Count => {
                 let counter = counter_of(step.metric.as_deref().unwrap_or_default());
-                return Ok(Answer::of(self.world.counters_since(&self.counters_at_start)[counter]));
+                let count = self.world.counters_since(&self.counters_at_start)[counter];
+                let why = format!("The counter `{counter}` has grown by {count} since the start.");
+                self.record_answer(step, crowd, &format!("counts {count}"), why);
+                return Ok(Answer::of(count));
             }
         }
         Ok(Answer::default())
+    }
+
+    fn record_answer(&self, step: &Step, crowd: usize, label: &str, why: String) {
+        self.world.record(Event { crowd: Some(crowd), ..event(step, Kind::Answer, label, why) });
     }
 
     fn change_source(&self, step: &Step) {

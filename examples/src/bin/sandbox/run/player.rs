@@ -13,7 +13,7 @@ use tokio::time::{Instant, sleep, timeout};
 use super::TIMEOUT;
 use super::listeners::Listener;
 use super::report::{Answer, Report, StepReport};
-use crate::document::{Action, Counters, Kind, Mistake, Scenario, Span, Step};
+use crate::document::{Action, Counters, Kind, Mistake, Scenario, Span, Step, Via};
 use crate::kit::{lock, settle};
 use crate::world::{Event, Lane, Node, PAUSE, Transaction, World};
 
@@ -29,6 +29,9 @@ const MIN_TRIES: u32 = 50;
 
 const HUNG: &str = "this step never ends, because the source hangs; set a `load_timeout` in `options`, or \
                     give the read `background: true` and let the source `recover`";
+const HUNG_BY_HAND: &str = "this step never ends, because the source hangs and a read with `via: hand` ignores \
+                            `load_timeout`; remove `via`, or give the read `background: true` and let the \
+                            source `recover`";
 const LATE: &str = "this step takes too long; is the source too slow, or does the cluster lack nodes?";
 
 /// The state of one run.
@@ -128,14 +131,20 @@ impl Player {
 
     async fn within_limits(&self, step: &Step, work: impl Future<Output = ()>) -> Result<(), Mistake> {
         let hangs = *self.world.source.state().hangs.borrow();
-        let is_hopeless = hangs && !self.has_timeouts && matches!(step.action, Action::Read | Action::Wait);
+        let is_by_hand = step.via() == Via::Hand;
+        let may_time_out = self.has_timeouts && !is_by_hand;
+        let is_hopeless = hangs && !may_time_out && matches!(step.action, Action::Read | Action::Wait);
         let limit = match (step.action, self.world.plan.is_real_time) {
             (Action::Advance, _) => Duration::MAX,
             _ if is_hopeless => HOPELESS + self.world.source.state().load_time.min(TIMEOUT),
             (_, true) => TIMEOUT.saturating_sub(self.began.elapsed()),
             (_, false) => VIRTUAL_TIMEOUT,
         };
-        let text = if hangs { HUNG } else { LATE };
+        let text = match (hangs, is_by_hand) {
+            (true, true) => HUNG_BY_HAND,
+            (true, false) => HUNG,
+            (false, _) => LATE,
+        };
         timeout(limit, work).await.map_err(|_| Mistake { line: step.line, text: text.to_owned() })
     }
 

@@ -10,6 +10,7 @@ setup:
   rows: { score: "2:1" }
   load_time: 400ms
 steps:
+  - { name: All ask while the source is busy, action: hang }
   - &fans
     action: read
     via: function
@@ -21,5 +22,7 @@ steps:
     expected_value: "2:1"
   - { <<: *fans, caller: Fan at b, node: b, callers: 333 }
   - { <<: *fans, caller: Fan at c, node: c, callers: 333 }
+  - { action: advance, time: 200ms }
+  - { name: One answer serves all, action: recover }
 assertions:
   - { name: The source is asked once, metric: loader-calls, value: 1 }
