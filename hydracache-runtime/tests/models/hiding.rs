@@ -64,9 +64,9 @@ fn nested(world: &Arc<World>) -> Option<Row> {
 fn bulk(world: &Arc<World>) -> Option<Row> {
     let source = Arc::clone(world);
     let load = move |keys: Vec<String>| {
-        let row = source.slow_read();
+        let source = Arc::clone(&source);
         async move {
-            let row = row.await;
+            let row = source.slow_read().await;
             Ok::<_, Infallible>(keys.into_iter().map(|key| (key, row)).collect::<Vec<_>>())
         }
     };
