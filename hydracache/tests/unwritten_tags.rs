@@ -8,8 +8,12 @@
 use hydracache::prelude::*;
 
 #[derive(Clone, HydraCacheEntity)]
-#[hydracache(entity = "recipe", collection = "recipes")]
-struct Recipe(#[hydracache(id)] u64);
+#[hydracache(entity = "recipe", collection = "recipes", table = "recipes", tags = ["recipes_by:{cook}"])]
+struct Recipe {
+    #[hydracache(id)]
+    id: u64,
+    cook: u64,
+}
 
 #[invalidates(tags = ["recipe:{id}", "recipes_of:{cook}"], all(by_target))]
 fn publish(id: u64, cook: u64) {}

@@ -51,6 +51,11 @@ fn track_count() -> u32 {
     1
 }
 
+#[cached(only = ["album:{album}"])]
+fn page_of_tracks(album: i32) -> (Vec<Track>,) {
+    (Vec::new(),)
+}
+
 /// The feed reaches these functions, or they do not depend on tracks.
 mod right {
     use super::*;
@@ -73,6 +78,11 @@ mod right {
     #[cached(tags = ["album:{album}:reviews"])]
     pub(super) fn reviews(album: i32) -> u32 {
         1
+    }
+
+    #[cached(only = [], tags = ["album:{album}"])]
+    pub(super) fn by_position(album: i32, position: i32) -> Track {
+        Track { id: position, album_id: album }
     }
 
     #[cached(tags = ["tracks"])]
@@ -123,8 +133,8 @@ impl Program {
         self.feed.caught_up().await.unwrap();
         self.runtime.sync_scope(|| {
             add_track(1);
-            _ = (album_length(1), last_track(1), track_count(), whole_album(1));
-            _ = (right::made_of_the_list(1), right::album(1), right::reviews(1));
+            _ = (album_length(1), last_track(1), track_count(), whole_album(1), page_of_tracks(1));
+            _ = (right::made_of_the_list(1), right::album(1), right::reviews(1), right::by_position(1, 1));
             _ = (right::with_collection(), right::with_any_row(), right::with_closure());
         });
         self.feed.caught_up().await.unwrap();
@@ -143,7 +153,7 @@ async fn a_missed_function_is_named_with_its_cure_until_the_triggers_reach_it() 
     let Some(program) = Program::start().await else { return };
     let tracks = postgres::triggers::<Track>().unwrap();
     let problems = program.migrate(tracks.clone()).await;
-    assert_named(&problems, &["album_length", "last_track", "track_count", "whole_album"]);
+    assert_named(&problems, &["album_length", "last_track", "page_of_tracks", "track_count", "whole_album"]);
     let text = problems.concat();
     assert!(text.contains(r#"`triggers::<Track>()?.with_tag("album:{album_id}")?`"#), "{text}");
     assert!(text.contains("`all(track_count)`") && text.contains("declare `track:*`"), "{text}");

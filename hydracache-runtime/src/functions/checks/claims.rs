@@ -38,17 +38,22 @@ fn needs_its_tags(site: &CallSite) -> bool {
     let mut names = site.type_entities().outer.clone();
     let claimed: Vec<_> = site.claimed_tags().iter().map(|tag| tag.written.into()).collect();
     names.extend(entities::declared_by(&claimed).map(|entity| entity.name));
-    let has_written_rows = names.iter().any(|name| writes().any(|write| write.row_tag(name).is_some()));
+    let has_written_rows = names.iter().any(|name| is_written(name));
     // Without an entity, any write may concern the function.
     (names.is_empty() || has_written_rows) && !writes().any(|write| write.may_target(site))
+}
+
+fn is_written(entity: &str) -> bool {
+    writes().any(|write| write.row_tag(entity).is_some())
 }
 
 fn is_unwritten(tag: &DeclaredTag) -> bool {
     // A program need not have a write of all rows, and any row's write invalidates `user:*`.
     let is_wide = entities::collection(tag.written).is_some() || shorthand::is_shorthand(tag.written);
     let template = [tag.template()];
-    // A feed has not started yet. It reports a tag of the derive that its triggers lack.
-    let mut followed = submitted::derives().filter(|entity| entity.table().is_some());
+    // Only a feed can report a table without annotated writes. It has not started yet, and checks its own tags.
+    let mut followed =
+        submitted::derives().filter(|entity| entity.table().is_some() && !is_written(entity.entity()));
     let is_of_feed = followed.any(|entity| entity.tags().iter().any(|known| is_met_by(*tag, known)));
     !is_wide
         && !is_of_feed

@@ -4,21 +4,12 @@ use std::ops::Range;
 
 use super::call_site::CallSite;
 use super::declared_tag::DeclaredTag;
+use crate::base::sync::Arc;
 use crate::entry::options::CacheOptions;
 use crate::functions::entity::in_types::TypeEntities;
 use crate::functions::entity::in_values::{Only, Stated};
 use crate::key::tag::{Reserved, Tag, entities};
-
-/// Which writes invalidate a value for the rows that its type hides.
-#[derive(Clone, Copy)]
-pub(in crate::functions) enum HiddenRows {
-    /// Any write of their entities.
-    Open,
-    /// The tags of `only` stand for the post in a `Json<Post>`, but not for its author.
-    OuterClaimed,
-    /// A closure returns their tags.
-    Provided,
-}
+use crate::load::value_hook::ValueHook;
 
 impl CallSite {
     /// The entities of its values. A generic function has none here.
@@ -79,14 +70,29 @@ impl CallSite {
         }
     }
 
-    /// What its `only` means for the rows that its type hides.
-    pub(in crate::functions) fn claim_of_hidden_rows(&self) -> HiddenRows {
+    /// The entities whose rows its type hides, and for which no tag of `only` stands. Such a tag stands for the
+    /// post in a `Json<Post>`, but not for its author.
+    pub(in crate::functions) fn unclaimed_entities(&self, of_type: &TypeEntities) -> Vec<&'static str> {
         match self.only() {
-            Some(_) if self.has_tag_closure() => HiddenRows::Provided,
-            Some(Only::RowsAndTags) => HiddenRows::OuterClaimed,
-            // With `only = []`, no tag at all would stand for them.
-            Some(Only::Rows) | None => HiddenRows::Open,
+            Some(Only::RowsAndTags) => of_type.hidden_inside().collect(),
+            Some(Only::Rows) | None => of_type.hidden.clone(),
         }
+    }
+
+    /// Whether it has `only` and a closure, which may provide hidden rows with `entity_tags`.
+    #[inline]
+    pub(crate) fn may_provide_rows(&self) -> bool {
+        self.facts.only.is_some() && self.has_tag_closure()
+    }
+
+    /// Applies `only` to the tags that the closure in `hook` returns.
+    #[cold]
+    pub(crate) fn narrowed(&self, hook: ValueHook, of_type: &TypeEntities) -> ValueHook {
+        let unclaimed = self.unclaimed_entities(of_type);
+        ValueHook::Closure(Arc::new(move |value, overrides| {
+            *overrides = hook.call(value);
+            overrides.narrow(&unclaimed);
+        }))
     }
 
     /// Adds the tags that stand for the rows which a value does not show, as in a `Page<User>`.
@@ -95,13 +101,12 @@ impl CallSite {
         if self.facts.only.is_some() {
             options.tags.extend(of_type.collections.iter().cloned());
         }
-        if of_type.hidden.is_empty() {
+        if of_type.hidden.is_empty() || self.may_provide_rows() {
             return;
         }
-        let of_any_row = match self.claim_of_hidden_rows() {
-            HiddenRows::Open => &of_type.any_hidden_row[..],
-            HiddenRows::OuterClaimed => &of_type.any_hidden_inner_row,
-            HiddenRows::Provided => &[],
+        let of_any_row = match self.only() {
+            Some(Only::RowsAndTags) => &of_type.any_hidden_inner_row,
+            Some(Only::Rows) | None => &of_type.any_hidden_row,
         };
         options.tags.extend(of_any_row.iter().cloned());
     }

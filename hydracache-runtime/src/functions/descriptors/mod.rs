@@ -13,7 +13,7 @@
 //! | `declared_tag.rs` | a tag of an attribute: a template, or code that computes tags |
 
 pub(crate) mod call_site;
-pub(super) mod claims;
+mod claims;
 pub(crate) mod declared_tag;
 pub(crate) mod function_state;
 pub(crate) mod invalidator;

@@ -128,7 +128,22 @@ async fn no_claim_spares_the_writes_of_inner_rows_that_have_no_tag() {
         Page(vec![Pie(1, (Baker(1),))])
     }
 
-    let reads: [fn(); 3] = [|| _ = wrapped(1), || drop(cakes()), || assert_eq!(pies().0[0].1.0.0, 1)];
+    #[cached(only = ["loaf:{id}"], tags = |loaf| ["shelf:{loaf.0.0}"])]
+    fn with_other_closure(id: u64) -> (Loaf,) {
+        (Loaf(id, Baker(1)),)
+    }
+    #[cached(only = [])]
+    fn without_id() -> Vec<Signature> {
+        vec![Signature]
+    }
+
+    let reads: [fn(); 5] = [
+        || _ = wrapped(1),
+        || _ = with_other_closure(1),
+        || drop(without_id()),
+        || drop(cakes()),
+        || assert_eq!(pies().0[0].1.0.0, 1),
+    ];
     for (at, read) in reads.into_iter().enumerate() {
         assert!(ends("baker:1", read), "read {at}");
         assert!(!["loaf:7", "cake:7", "pie:7"].iter().any(|tag| ends(tag, read)), "read {at}");

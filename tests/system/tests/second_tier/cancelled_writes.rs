@@ -26,7 +26,7 @@ fn row(id: u64) -> Lamp {
     Lamp { id, version: load().unwrap() }
 }
 
-#[cached]
+#[cached(tags = ["lamp:{id}"])]
 async fn lamp(id: u64) -> Lamp {
     row(id)
 }
