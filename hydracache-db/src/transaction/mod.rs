@@ -153,10 +153,15 @@ impl<X: DriverTransaction> DbTransaction<X> {
 
     async fn write_outbox(&mut self) -> Result<()> {
         let list = &self.invalidations.list;
-        if list.has_running_write() {
-            outside::write_late_targets(list, self.invalidations.db(), self.outbox_writer.take());
-        }
-        let batch = self.invalidations.outbox_batch();
+        let db = self.invalidations.db();
+        let batch = match self.outbox_writer.take() {
+            _ if !list.has_running_write() => self.invalidations.outbox_batch(),
+            Some(writer) => {
+                outside::write_late_targets(list, db, writer);
+                self.invalidations.outbox_batch()
+            }
+            None => self.invalidations.outbox_batch_with(|rows| outside::add_any_late_target(rows, list, db)),
+        };
         if batch.is_empty() { Ok(()) } else { self.transaction.write_outbox(batch).await }
     }
 

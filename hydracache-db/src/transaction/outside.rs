@@ -41,20 +41,29 @@ impl DbCache {
 }
 
 /// For a transaction that is committed inside a write. The targets from the write's result come too late for
-/// that commit, so `writer` gives them their own.
-pub(super) fn write_late_targets(list: &CommitList, db: &DbCache, writer: Option<OutboxWriter>) {
+/// that commit, so `write` gives them their own.
+pub(super) fn write_late_targets(list: &CommitList, db: &DbCache, write: OutboxWriter) {
     let Some(notifier) = db.shared_notifier() else { return };
     let cache = db.cache().clone();
-    list.set_late_outbox(move |late, place, applied| {
-        let Some(write) = &writer else {
+    list.set_late_outbox(move |late, applied| {
+        publish_too(&cache, applied, write(OutboxBatch::new(OutboxRecord::of_list(&late), &notifier)))
+    });
+}
+
+/// A borrowed connection allows no second transaction. So its commit carries all that the results of the
+/// running writes could name.
+pub(super) fn add_any_late_target(records: &mut Vec<OutboxRecord>, list: &CommitList, db: &DbCache) {
+    for (place, widest) in list.of_any_late_target() {
+        let mut further = OutboxRecord::of_list(&widest);
+        further.retain(|record| !records.contains(record));
+        if !further.is_empty() {
             report!(
-                problems_of(&cache),
+                problems_of(db.cache()),
                 ProblemKind::MissedOutbox,
                 &place.to_string(),
                 "the write at {place} has committed on a borrowed connection before it had its result"
             );
-            return applied;
-        };
-        publish_too(&cache, applied, write(OutboxBatch::new(OutboxRecord::of_list(&late), &notifier)))
-    });
+        }
+        records.extend(further);
+    }
 }

@@ -130,7 +130,7 @@ pub(super) struct Changing {
     /// The arguments that they use. `None` if those cannot be used after the body.
     lent: Option<Vec<Ident>>,
     again: TokenStream,
-    widest: TokenStream,
+    pub(super) widest: TokenStream,
 }
 
 impl Changing {

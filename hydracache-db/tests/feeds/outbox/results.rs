@@ -103,6 +103,53 @@ async fn on_sqlite_with_sqlx_sea_orm_and_diesel() {
     assert_eq!(both.cached_after(write).await, [ONLY_THE_ROW; 2]);
 }
 
+#[tokio::test]
+async fn a_commit_on_a_borrowed_connection_carries_all_that_the_write_could_name() {
+    #[invalidates(mooring(*result), new_row, at = commit(tx))]
+    async fn by_key<X: DriverTransaction>(tx: DbTransaction<X>) -> u32 {
+        tx.commit().await.unwrap();
+        7
+    }
+    #[invalidates(mooring(*id), at = commit(tx))]
+    async fn by_argument<X: DriverTransaction>(tx: DbTransaction<X>, id: &mut u32) {
+        tx.commit().await.unwrap();
+        *id = 7;
+    }
+    #[invalidates(tags = ["berth:{result}"], new_row, at = commit(tx))]
+    async fn elsewhere<X: DriverTransaction>(tx: DbTransaction<X>) -> u32 {
+        tx.commit().await.unwrap();
+        7
+    }
+    #[invalidates(mooring(*result), new_row, at = commit(tx))]
+    fn other_row(tx: &impl hydracache::writes::AtCommit) -> u32 {
+        8
+    }
+    const ONLY_THE_COUNT: [bool; 2] = [false, true];
+
+    let (url, _folder) = servers::sqlite();
+    let pool = SqlitePool::connect(&url).await.unwrap();
+    let both = Processes::on(&pool).await;
+    let mut connection = pool.acquire().await.unwrap();
+    let tx = both.db.begin(&mut *connection).await.unwrap();
+    assert_eq!(both.cached_after(by_key(tx)).await, [ONLY_THE_COUNT; 2]);
+    let tx = both.db.begin(&mut *connection).await.unwrap();
+    assert_eq!(both.cached_after(by_argument(tx, &mut 0)).await, [ONLY_THE_COUNT; 2]);
+    let tx = both.db.begin(&mut *connection).await.unwrap();
+    assert_eq!(both.cached_after(commits(tx, Ok(7))).await, [NEITHER; 2]);
+    let tx = both.db.begin(&mut *connection).await.unwrap();
+    assert_eq!(both.cached_after(elsewhere(tx)).await, [BOTH; 2]);
+    let tx = both.db.begin(&mut *connection).await.unwrap();
+    assert_eq!(both.cached_after(rolls_back(tx)).await, [BOTH; 2]);
+
+    // A write that ends before the commit has its exact targets.
+    let tx = both.db.begin(&mut *connection).await.unwrap();
+    let write = async {
+        other_row(&tx);
+        tx.commit().await.unwrap();
+    };
+    assert_eq!(both.cached_after(write).await, [BOTH; 2]);
+}
+
 /// The late target takes a second transaction, which needs the connection that the other write holds.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_method_that_commits_does_not_block_another_write_of_its_task() {
