@@ -168,6 +168,6 @@ async fn a_tag_that_another_table_reports_is_named_only_for_a_value_with_rows() 
     assert_named(&program.migrate(postgres::triggers::<Album>().unwrap()).await, &[]);
     assert_named(
         &program.migrate(postgres::triggers::<Track>().unwrap()).await,
-        &["last_track", "track_count", "whole_album"],
+        &["last_track", "page_of_tracks", "track_count", "whole_album"],
     );
 }
