@@ -120,7 +120,8 @@ fn independent() -> CacheOptions {
 
 /// One write that names both levels, the outer one first.
 fn both_keys(cache: &HydraCache) {
-    let targets = CommitList::new();
+    // It hides nothing, as with `hide = false`.
+    let targets = CommitList::announced();
     for key in ["1:row", "0:row"] {
         targets.add(cache, CacheInvalidation::Key(key.to_owned()));
     }
