@@ -105,11 +105,12 @@ async fn each_query_and_entity_is_a_row_of_the_actuator() {
     }
     let request = axum::http::Request::get("/functions").body(Body::empty()).unwrap();
     let body = to_bytes(routes.oneshot(request).await.unwrap().into_body(), usize::MAX).await.unwrap();
+    assert!(!String::from_utf8_lossy(&body).contains("of shop"), "a namespace may be a tenant");
     let report: serde_json::Value = serde_json::from_slice(&body).unwrap();
     for (name, loads) in [
-        ("query user of shop", 1),
-        ("query hot of shop", 0),
-        ("query friends of shop", 1),
+        ("query user of default", 1),
+        ("query hot of default", 0),
+        ("query friends of default", 1),
         ("direct calls of default", 1),
     ] {
         let row = report["functions"].as_array().unwrap().iter().find(|row| row["name"] == name).expect(name);

@@ -124,6 +124,7 @@ impl FoundEntry {
     /// The sweeper removes an entry some time after it was `invalidated`, but that is when it has ended.
     pub(super) fn report(
         &self,
+        engine: &Engine,
         site: Option<&'static CallSite>,
         invalidated: Option<Tick>,
         calendar: Calendar,
@@ -145,6 +146,8 @@ impl FoundEntry {
             hits: facts.hits,
             source: match facts.stored_by {
                 StoredBy::Put => "put",
+                // An entry does not record whether a tier or an owner has provided its value.
+                StoredBy::Load if engine.remote().is_some() => "any_process",
                 StoredBy::Load => "load",
                 StoredBy::Refresh => "refresh",
             },

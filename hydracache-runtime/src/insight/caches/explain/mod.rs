@@ -168,7 +168,7 @@ impl Insight {
             reason: found.reason,
             unused: why_unused(engine, is_bypassed),
             hidden_by: entry.and_then(|entry| hiding_write(engine, &stored_key, entry, calendar)),
-            entry: entry.map(|entry| entry.report(site, removal.map(|event| event.tick), calendar)),
+            entry: entry.map(|entry| entry.report(engine, site, removal.map(|event| event.tick), calendar)),
             load_started_at: found.load_started.map(|at| calendar.unix(at)),
             last_miss: misses.first().map(|miss| Miss { at: calendar.unix(miss.at), reason: miss.reason }),
             last_failure: history.last_failure(engine, &stored_key),

@@ -168,7 +168,12 @@ function life({ entry, now, removed_by: removal, expired_by: expiry }) {
   ];
 }
 
-const SOURCES = { load: 'Loaded and stored', refresh: 'Refreshed in the background', put: 'Stored by a put' };
+const SOURCES = {
+  load: 'Loaded and stored',
+  any_process: 'Loaded, here or by another process',
+  refresh: 'Refreshed in the background',
+  put: 'Stored by a put',
+};
 const LEFT = { evicted: 'It was evicted to make room.', invalidated: 'There is no record of who invalidated it.' };
 
 const moment = ({ at, kind, text, note: more }, now) =>
@@ -207,7 +212,7 @@ function tagTable({ tags, cache, now }, { writes }) {
 function innerTable({ inner, cache, now }, root) {
   const columns = [
     { label: 'Key', cell: (part) => [keyLink(part.key, root), elsewhere(part, cache)] },
-    { label: 'Stored', kind: 'number', cell: ({ stored_at: at }) => (at ? ago(at, now) : h('span', { class: 'quiet' }, 'Not in memory')) },
+    { label: 'Its current entry', kind: 'number', cell: ({ stored_at: at }) => (at ? `stored ${ago(at, now)}` : h('span', { class: 'quiet' }, 'No record')) },
   ];
   return area(
     { question: 'Which entries was it computed from?' },
