@@ -20,8 +20,12 @@ impl FirstOrigins {
     /// What the mark says of the statement or the database. `shown` is that of the read. If it is the first
     /// of its `group`, it is remembered, unless the cache has `limit` groups.
     pub(crate) fn part_of_mark(&self, group: u64, shown: Option<u64>, limit: usize) -> Option<u64> {
-        let known = self.by_group.read().unwrap_or_else(PoisonError::into_inner).get(&group).copied();
-        let first = known.or_else(|| self.remember(group, shown?, limit));
+        let all = self.by_group.read().unwrap_or_else(PoisonError::into_inner);
+        let known = all.get(&group).copied();
+        // With a full table, each hit of a further group would wait for the exclusive lock in vain.
+        let is_new = known.is_none() && all.len() < limit;
+        drop(all);
+        let first = if is_new { shown.and_then(|shown| self.remember(group, shown, limit)) } else { known };
         match shown {
             _ if self.has_tier => shown.or(first),
             Some(_) if shown != first => shown,
