@@ -90,7 +90,9 @@ fn messages(cluster: &str, invalidations: &Invalidations) -> VecDeque<CacheInval
     let Invalidations::Listed(list) = invalidations else { return VecDeque::from([flush()]) };
     let read = |bytes: &Bytes| match CacheInvalidationFrame::decode_for(cluster, bytes) {
         Ok(message) => {
-            CacheInvalidationMessage::unsequenced(message.publisher(), message.invalidation().clone())
+            let invalidation = message.invalidation().clone();
+            // By the generation, a cache knows its own `put`, whose value it keeps.
+            CacheInvalidationMessage::new(message.publisher(), message.generation(), 0, invalidation)
         }
         Err(error) => {
             tracing::warn!(%error, "an invalidation of the cluster could not be read; the cache is flushed");

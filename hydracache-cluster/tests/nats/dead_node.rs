@@ -126,8 +126,12 @@ async fn a_cache_whose_servers_are_gone_says_so_and_keeps_no_old_value() {
     let cache = HydraCache::local().invalidation_bus(bus).build();
     let insight = Insight::start(&HydraCacheRegistry::new().with_cache("main", cache.clone()));
     let health = || format!("{:?}", insight.health());
-    let is_cached =
-        async || cache.put("key", 1, CacheOptions::new()).await.is_ok() && health().contains("Serving");
+    // The cache is flushed when its bus begins to work. So the value comes after that.
+    let is_cached = async || {
+        health().contains("Serving")
+            && cache.put("key", 1, CacheOptions::new()).await.is_ok()
+            && cache.contains_key("key").await
+    };
     eventually("the bus works", 60, async || is_cached().await.then_some(())).await;
     drop(nodes);
     eventually("the cache is flushed", 20, async || (!cache.contains_key("key").await).then_some(())).await;

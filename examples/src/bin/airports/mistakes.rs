@@ -111,6 +111,11 @@ async fn only_the_old_code(case: &Case) {
     case.change_code().await;
 }
 
+#[invalidates(tags = ["country:{case.airport.country}"])]
+async fn only_the_country(case: &Case) {
+    case.change_code().await;
+}
+
 #[cache_put(name(case.icao()))]
 async fn with_wrong_value(case: &Case) -> String {
     case.rename().await;
@@ -162,7 +167,8 @@ async fn write(mistake: &str, case: &Case) {
         }
         "a tag with the wrong id" => with_wrong_id(case).await,
         "a list that the write leaves out" => only_the_airport(case, RENAME, &["Renamed", "renamed"]).await,
-        "a new row in a search" | "a new row behind a cached `None`" => only_the_old_code(case).await,
+        "a new row in a search" => only_the_old_code(case).await,
+        "a new row behind a cached `None`" => only_the_country(case).await,
         "a deleted row, now `None`" | "a deleted row, now an error" => only_the_list(case).await,
         "a renamed key, now an `expected_error`" => only_the_new_code(case).await,
         "a cascade in the database" => only_the_airport(case, DELETE, &[]).await,

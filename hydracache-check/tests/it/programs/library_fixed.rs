@@ -51,7 +51,9 @@ fn discard(id: i64) {
     query("delete from novels where id = ?").bind(id).execute();
 }
 
-#[hydracache::invalidates(tags = ["novels.rack:{result}", "novels.rows", "novels.writer:{writer}"], new_row = false)]
+#[hydracache::invalidates(tags = [
+    "novels.rack:{result}", "novels.rows", "novels.writer:{writer}",
+], new_row = false)]
 fn acquire(writer: i64) -> Result<i64, ()> {
     query_scalar("insert into novels (writer) values (?) returning rack").bind(writer).fetch_one()
 }

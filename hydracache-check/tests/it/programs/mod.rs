@@ -19,6 +19,7 @@ pub(crate) mod harbour_fixed;
 mod lamps;
 mod letters;
 mod library;
+#[rustfmt::skip] // It has the line breaks of the fix mode.
 mod library_fixed;
 mod lookups;
 mod nested;

@@ -49,7 +49,7 @@ async fn with_the_hook_a_write_invalidates_at_the_commit() {
     let nested = writer.transaction(|conn| {
         conn.transaction(increment)?;
         assert_eq!((counter(conn)?, counter(&mut other)?), (1, 0));
-        assert_eq!(counter::peek(), Some(0), "the old row is still right, and is cached");
+        assert_eq!(counter::peek(), None, "the row is hidden until the transaction ends");
         QueryResult::Ok(())
     });
     assert_eq!((nested, counter(&mut other)), (Ok(()), Ok(1)));

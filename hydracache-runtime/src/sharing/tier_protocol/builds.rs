@@ -84,6 +84,14 @@ impl SecondTier {
         None
     }
 
+    /// The value under the common name, valid or not. A reload outdates it without a look at it.
+    pub(super) async fn common_record(&self, fingerprint: u64, key: &str, own: &str) -> Option<CommonRecord> {
+        let name = self.common_name(fingerprint, self.codec, key).filter(|name| name != own)?;
+        let (stored, _) = self.read(Some(&name), &[]).await.ok()?.value?;
+        let is_value = matches!(Record::read(&stored), Some(Record::Value(_)));
+        is_value.then(|| CommonRecord { name, token: Token::of(&stored) })
+    }
+
     /// Looks under the common name, after `read` has found nothing of use under the name `own`. The `markers`
     /// of that read serve again.
     pub(super) async fn read_common(

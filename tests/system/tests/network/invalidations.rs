@@ -87,7 +87,10 @@ async fn a_node_can_serve_stale_values_while_it_is_alone() {
         node.until_it_answers().await;
         node.cache.get_or_insert_with("key", CacheOptions::new(), || async { 1 }).await.unwrap();
     }
+    b.cache.put("key", 2, CacheOptions::new()).await.unwrap();
     a.cache.put("key", 1, CacheOptions::new()).await.unwrap();
+    assert!(!b.cache.contains_key("key").await, "the `put` of another node removes the value");
+    assert_eq!(a.cache.get::<i32>("key").await.unwrap(), Some(1), "the log has brought the `put` back");
     // Without `stop`, they keep their votes.
     drop((b, c));
     a.until("the lease ends", |_| !a.cluster.has_lease()).await;

@@ -87,3 +87,15 @@ fn a_load_removes_the_put_that_it_has_outdated() {
         }
     });
 }
+
+#[test]
+fn a_refresh_removes_the_put_that_it_has_outdated() {
+    on_both(async |shared| {
+        shared.run(async { permit::put(7).await }).await.unwrap();
+        assert_eq!(shared.run(permit::refresh()).await, Ok(1));
+        let is_stored = |(name, _): &(String, String)| name.contains(":v:");
+        if let [url, prefix] = &shared.place[..] {
+            assert_eq!(crate::support::in_redis(url, prefix).into_iter().filter(is_stored).count(), 1);
+        }
+    });
+}
