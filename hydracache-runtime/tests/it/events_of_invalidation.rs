@@ -17,7 +17,7 @@ over_all_stores! {
     the_event_of_a_prefix_contains_the_prefix,
     the_event_of_a_flush_contains_no_name,
     invalidated_entries_have_no_events_of_their_own,
-    a_rejected_invalidation_has_no_event,
+    a_tag_that_is_too_long_has_the_event_of_a_short_one,
     the_sweeper_publishes_an_event_for_each_expired_entry,
     the_events_match_the_state_of_the_cache,
 }
@@ -112,14 +112,18 @@ async fn invalidated_entries_have_no_events_of_their_own(eviction: Eviction) {
     assert_eq!(kinds(&mut events), [Stored, Flushed]);
 }
 
-async fn a_rejected_invalidation_has_no_event(eviction: Eviction) {
+async fn a_tag_that_is_too_long_has_the_event_of_a_short_one(eviction: Eviction) {
     let cache = cache(eviction);
     let mut events = cache.subscribe();
     let long = "t".repeat(5_000);
     assert!(cache.invalidate_tag(&long).await.is_err());
-    assert_eq!(kinds(&mut events), []);
+    // Lists depend on each tag with that start, so a short tag stands in for the long one.
+    let short = "t".repeat(128) + "?";
+    assert_eq!(only(&mut events).tag(), Some(&*short));
     assert!(cache.invalidate_tags([&*long, "t"]).await.is_err());
-    assert_eq!(only(&mut events).tag(), Some("t"), "the valid tag is invalidated all the same");
+    let all = read_all(&mut events);
+    let tags: Vec<_> = all.iter().map(|event| event.tag()).collect();
+    assert_eq!(tags, [Some(&*short), Some("t")], "the valid tag is invalidated all the same");
 }
 
 /// The background sweeper may be faster than the test. It publishes the same event.
