@@ -1,5 +1,6 @@
 //! What a write tells the other replicas on a bus, and what it keeps from them.
 
+use std::fmt::Write as _;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering::SeqCst};
 use std::time::Duration;
@@ -47,7 +48,7 @@ async fn sent(listener: &mut dyn CacheInvalidationReceiver) -> String {
     let mut all = String::new();
     while !all.contains("fence") {
         if let CacheInvalidationReceive::Message(message) = listener.recv().await {
-            all += &format!("{:?}", message.invalidation());
+            write!(all, "{:?}", message.invalidation()).unwrap();
         }
     }
     all

@@ -347,7 +347,7 @@ fn a_tag_reaches_the_cache_of_an_expression_even_at_its_first_use() {
         || std::thread::scope(|scope| scope.spawn(|| nodes.far.sync_scope(|| stock(&own))).join().unwrap());
     for old in [1, 2] {
         nodes.far.sync_scope(|| {
-            restock(|| assert_eq!((read(), source.0.fetch_add(1, SeqCst), read()), (old, old, old)));
+            restock(|| assert_eq!((read(), source.0.fetch_add(1, SeqCst), read()), (old, old, old + 1)));
         });
         assert_eq!(read(), old + 1);
     }

@@ -105,7 +105,8 @@ async fn runs() {
     let mut tx = Tx::default();
     assert_eq!(repo.load(1).await, 1);
     repo.save(&mut tx, 1).await.unwrap();
-    assert!(get::peek(1).is_some());
+    drop((list, repo));
+    assert!(get::peek(1).is_none(), "the list hides its targets");
     tx.list.commit().await.unwrap();
     assert!(get::peek(1).is_none() && Repo::load_cache().peek(1).is_none());
 }
