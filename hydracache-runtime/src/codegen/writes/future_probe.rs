@@ -26,7 +26,7 @@ pub trait EndsWithItsBody {}
 #[diagnostic::do_not_recommend]
 impl EndsWithItsBody for Awaited {}
 
-/// Compiles only for [`Awaited`].
+/// Compiles only for `Awaited`.
 #[inline]
 pub fn ends_with_its_body(_: impl EndsWithItsBody) {}
 

@@ -32,7 +32,7 @@ static TARGET: LazyLock<PathBuf> = LazyLock::new(|| {
 const HOLD_MESSAGES: &str = "
     const [start, cancel] = [window.setTimeout, window.clearTimeout];
     window.timers = [];
-    window.setTimeout = (end, delay) => (delay === 4000 ? -timers.push(end) : start(end, delay));
+    window.setTimeout = (end, ms, ...rest) => (ms === 4000 ? -timers.push(end) : start(end, ms, ...rest));
     window.clearTimeout = (id) => (id < 0 ? (timers[-id - 1] = () => {}) : cancel(id));";
 
 const MESSAGE: &str = "document.getElementById('said').textContent";
