@@ -51,7 +51,8 @@ fn is_unwritten(tag: &DeclaredTag) -> bool {
     // A program need not have a write of all rows, and any row's write invalidates `user:*`.
     let is_wide = entities::collection(tag.written).is_some() || shorthand::is_shorthand(tag.written);
     let template = [tag.template()];
-    // Only a feed can report a table without annotated writes. It has not started yet, and checks its own tags.
+    // Only a feed can report a table without annotated writes. It has not started yet, and checks its own
+    // tags.
     let mut followed =
         submitted::derives().filter(|entity| entity.table().is_some() && !is_written(entity.entity()));
     let is_of_feed = followed.any(|entity| entity.tags().iter().any(|known| is_met_by(*tag, known)));

@@ -70,8 +70,8 @@ impl CallSite {
         }
     }
 
-    /// The entities whose rows its type hides, and for which no tag of `only` stands. Such a tag stands for the
-    /// post in a `Json<Post>`, but not for its author.
+    /// The entities whose rows its type hides, and for which no tag of `only` stands. Such a tag stands for
+    /// the post in a `Json<Post>`, but not for its author.
     pub(in crate::functions) fn unclaimed_entities(&self, of_type: &TypeEntities) -> Vec<&'static str> {
         match self.only() {
             Some(Only::RowsAndTags) => of_type.hidden_inside().collect(),
