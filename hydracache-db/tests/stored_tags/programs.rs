@@ -60,7 +60,7 @@ macro_rules! program {
 
             use super::{Program, Read, Write, db, loaded};
 
-            #[derive(Clone, Serialize, Deserialize, HydraCacheEntity)]
+            #[derive(Clone, PartialEq, Serialize, Deserialize, HydraCacheEntity)]
             #[hydracache(entity = $entity, collection = $collection)]
             struct Row {
                 #[hydracache(id)]
