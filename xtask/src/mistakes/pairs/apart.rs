@@ -66,10 +66,13 @@ fn merge(source: &str, runs: &[(&str, String)]) -> anyhow::Result<String> {
     Ok(merged.join(FUNCTION))
 }
 
-/// Adds a write's tags to its last attribute, if neither has a loop. Many attributes would compile slowly.
+/// Adds a write's tags to its last attribute, if neither has a loop and they agree on `new_row`. Many
+/// attributes would compile slowly.
 fn extend_list(piece: &mut String, attribute: &str) -> bool {
     let is_list = |attribute: &str| attribute.starts_with(WRITE) && !attribute.contains("for ");
     let last = piece.rfind(WRITE).filter(|&last| is_list(attribute) && is_list(&piece[last..]));
+    let new_row = |attribute: &str| ["new_row", "new_row = false"].map(|option| attribute.contains(option));
+    let last = last.filter(|&last| new_row(attribute) == new_row(&piece[last..]));
     let Some(first_tag) = last.and_then(|last| Some(last + piece[last..].find('"')?)) else { return false };
     for tag in attribute.split('"').skip(1).step_by(2) {
         piece.insert_str(first_tag, &format!("\"{tag}\", "));
