@@ -206,7 +206,7 @@ struct TagsOfRows {
     reach: Reach,
     /// The tags of a result without a row that has an id.
     of_absence: Vec<Tag>,
-    /// Any row invalidates an open list, so that needs no tag for each of its own.
+    /// Any row invalidates an open list, so the list needs no tag for each of its rows.
     needs_own_tags: bool,
 }
 

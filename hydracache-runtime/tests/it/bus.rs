@@ -193,7 +193,7 @@ async fn a_rejected_call_is_not_published(bus: Arc<impl CacheInvalidationBus>) {
     assert!(a.cache.expire_key("k".repeat(2 << 20)).await.is_err());
     let rejected = a.cache.invalidate_tags(["t".repeat(5_000).as_str(), "fine"]).await;
     assert_eq!(rejected.unwrap_err().kind(), hydracache_runtime::ErrorKind::TagTooLong);
-    // Lists depend on each tag with that start, so a short tag stands in for the long one.
+    // Lists must still reload, so the cache invalidates a shortened tag instead.
     assert_eq!(b.remote().await.tag(), Some(&*("t".repeat(128) + "?")));
     assert_eq!(b.remote().await.tag(), Some("fine"));
     assert_eq!(a.stats().distributed_invalidations_published, 2);

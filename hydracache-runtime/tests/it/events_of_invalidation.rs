@@ -117,7 +117,7 @@ async fn a_tag_that_is_too_long_has_the_event_of_a_short_one(eviction: Eviction)
     let mut events = cache.subscribe();
     let long = "t".repeat(5_000);
     assert!(cache.invalidate_tag(&long).await.is_err());
-    // Lists depend on each tag with that start, so a short tag stands in for the long one.
+    // Lists must still reload, so the cache invalidates a shortened tag instead.
     let short = "t".repeat(128) + "?";
     assert_eq!(only(&mut events).tag(), Some(&*short));
     assert!(cache.invalidate_tags([&*long, "t"]).await.is_err());

@@ -126,7 +126,7 @@ crate::__planted_bugs! {
     NothingIsHidden,
     /// An entry that was verified before a write began stays a hit.
     WindowKeepsCheckpoint,
-    /// A write stops to hide its targets before it has invalidated them.
+    /// A write stops hiding its targets before it has invalidated them.
     WindowClosesEarly,
     /// Only a write that fails or is cancelled does so.
     CancelledWriteShowsEarly,

@@ -10,7 +10,7 @@
 //!
 //! | file | contains |
 //! |---|---|
-//! | `window.rs` | how a write begins and stops to hide |
+//! | `window.rs` | how a write starts and stops hiding |
 //! | `open.rs` | the open windows of one cache |
 //! | `reports.rs` | writes that hide too long, or too often |
 
