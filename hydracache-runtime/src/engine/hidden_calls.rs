@@ -88,7 +88,9 @@ impl Claim {
             && engine.is_hidden(self.key.as_ref(), &entry)
             && engine.is_usable_now(&entry)
             && engine.validity.hold_for(&self.tags, &entry);
-        is_state.then_some(entry)
+        // Another caller may have loaded it, and could not see what a write around this call has changed.
+        let lacks_own_write = frame::with_writes(|writes| writes.reach_entry(self.key.as_key(), &entry));
+        (is_state && lacks_own_write != Some(true)).then_some(entry)
     }
 
     /// The id of the outermost load of the recursion around this call. `None` outside a recursion.

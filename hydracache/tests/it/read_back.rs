@@ -175,6 +175,22 @@ async fn a_recursion_does_not_take_exponential_time() {
     assert!(fibonacci::stats().loads < 200, "{:?}", fibonacci::stats());
 }
 
+#[hydracache::test]
+async fn a_recursion_takes_no_state_that_another_caller_has_loaded_meanwhile() {
+    #[cached(skip(row, meanwhile), tags = ["back:1"])]
+    fn level(depth: u8, row: &'static str, meanwhile: &(dyn Fn() + Sync)) -> &'static str {
+        if depth == 0 {
+            return row;
+        }
+        meanwhile();
+        level(depth - 1, row, meanwhile)
+    }
+    let runtime = Runtime::current();
+    let stranger = || runtime.sync_scope(|| level(0, "committed", &|| ()));
+    let meanwhile = || std::thread::scope(|threads| _ = threads.spawn(stranger));
+    assert_eq!(in_write(async { level(1, "uncommitted", &meanwhile) }).await, "uncommitted");
+}
+
 #[cached(tags = ["back:1"])]
 fn circular(n: u8) -> Result<u8, hydracache::LoadError> {
     circular(1 - n)

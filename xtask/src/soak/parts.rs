@@ -106,6 +106,8 @@ const TIERS: &[Job] = &[
     Job::tests("the tests of Redis, also on Valkey", "redis", &[]),
     Job::tests("deep recursions with each outcome in each place", "promises", &["table::deep_recursion"])
         .count("HYDRACACHE_ALL_CELLS", 1),
+    Job::tests("random histories of nested calls and writes", "promises", &["a_cached_program_returns"])
+        .count("HYDRACACHE_NESTED_HISTORIES", 20),
     Job::tests("random histories of entities in each place", "promises", &["entity_histories::"])
         .count("HYDRACACHE_ENTITY_HISTORIES", 170),
     Job::tests("random histories of the lists of one parent", "promises", &["parent_lists::"])

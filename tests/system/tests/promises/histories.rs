@@ -3,6 +3,8 @@
 //! The program is a graph of functions over rows, each of which is read through one entrance. A history is a
 //! series of rounds, in which a few calls and writes run at once. A call may see any state of a row from the
 //! last write that had returned when it began; without a concurrent write that is exactly one.
+//!
+//! `HYDRACACHE_NESTED_HISTORIES` multiplies the number of histories.
 
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -250,6 +252,9 @@ fn a_cached_program_returns_what_it_would_without_a_cache() {
     let histories =
         [(0..16, Place::Memory), (16..24, Place::Tier), (24..28, Place::Disk), (28..32, Place::Sized)];
     let histories = histories.into_iter().flat_map(|(seeds, place)| seeds.map(move |seed| (seed, place)));
+    let rounds = std::env::var("HYDRACACHE_NESTED_HISTORIES").map_or(1, |count| count.parse().unwrap());
+    let histories =
+        histories.flat_map(|(seed, place)| (0..rounds).map(move |round| (seed + 32 * round, place)));
     let first_wrong =
         |(seed, place)| Some(format!("seed {seed}, {place:?}: {}", play(seed, place, None).first()?));
     let failures: Vec<String> = histories.filter_map(first_wrong).collect();
