@@ -44,6 +44,17 @@ async fn no_node_returns_an_older_value_after_an_invalidation() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_node_keeps_the_value_that_it_has_written() {
+    let node = Node::start(settings("a", &[])).await;
+    node.until_it_answers().await;
+    let cache = &node.cache;
+    assert!(cache.write_intent("order:7").unwrap().put(1_u64, CacheOptions::new()).await.unwrap());
+    assert_eq!(cache.get::<u64>("order:7").await.unwrap(), Some(1));
+    cache.remove("order:7").await.unwrap();
+    assert!(!cache.contains_key("order:7").await);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn without_its_node_a_cache_loads_every_value() {
     let node = Node::start(settings("a", &[])).await;
     node.until_it_answers().await;

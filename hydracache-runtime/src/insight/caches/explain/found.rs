@@ -145,7 +145,7 @@ impl FoundEntry {
             weight_bytes: self.bytes,
             hits: facts.hits,
             source: match facts.stored_by {
-                StoredBy::Put => "put",
+                StoredBy::Put | StoredBy::Fill => "put",
                 // An entry does not record whether a tier or an owner has provided its value.
                 StoredBy::Load if engine.remote().is_some() => "any_process",
                 StoredBy::Load => "load",
