@@ -181,7 +181,11 @@ impl Engine {
     /// Invalidates the entries with exactly this form of a tag. Counts nothing, emits no event, and does not
     /// tell the key version table.
     pub(in crate::engine) fn end_tag(&self, form: &str) {
-        let fill = self.validity.invalidate_tag(form);
+        self.record_ended_tag(self.validity.invalidate_tag(form));
+    }
+
+    /// Lets the sweep remove the entries of a tag, and keeps the record of invalidated tags small.
+    pub(super) fn record_ended_tag(&self, fill: tag::Fill) {
         self.sweep.record_dead();
         if fill != tag::Fill::Roomy {
             self.relieve_tag_record(fill);

@@ -99,7 +99,7 @@ impl Engine {
             self.remove_other_versions(in_utc.into(), by);
         }
         if self.uses_zones() && self.may_have_variants(in_utc.as_deref().unwrap_or_else(|| key.as_str())) {
-            self.end_tag(&tag_of_instants(key.as_str()));
+            self.record_ended_tag(self.validity.invalidate_tag_of_key(&tag_of_instants(key.as_str())));
         }
     }
 
