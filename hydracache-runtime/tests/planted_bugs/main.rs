@@ -10,6 +10,7 @@
 mod support;
 
 mod drops;
+mod erasure;
 mod extra_loads;
 mod hot_caches;
 mod lag;
@@ -59,6 +60,7 @@ fn every_bug_has_a_test() {
             | PlantedBug::ZonedFillMissesWrite
             | PlantedBug::OutdatedAbsence => schedules::COVERED.contains(&bug),
             PlantedBug::EndlessBudget => extra_loads::COVERED.contains(&bug),
+            PlantedBug::ErasureTakesNewerValue => erasure::COVERED.contains(&bug),
             PlantedBug::DropUnderLock => drops::COVERED.contains(&bug),
             PlantedBug::HotCacheKeepsRemoved
             | PlantedBug::RemovedEntryIsNotMarked

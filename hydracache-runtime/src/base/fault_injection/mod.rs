@@ -98,6 +98,8 @@ crate::__planted_bugs! {
     RecordWithoutDependencies,
     /// A `refresh` or `#[cache_put]` shares its value although another write of the key has overlapped it.
     OverwriteIgnoresOthers,
+    /// An erasure removes a record without comparing its markers.
+    ErasureTakesNewerValue,
     /// The copy of a value from another process has no dependencies.
     CopyWithoutDependencies,
     /// The targets of one write are invalidated one after the other, and a load in between is stored.

@@ -8,13 +8,19 @@
 //! | a `put` | uses where it is |
 //! | 0.1.34 or earlier, or a cache with `keep_across_builds` | moves to its own name, so that no other build uses it afterwards |
 
+use std::time::Duration;
+
+use bytes::Bytes;
+
 use super::found::{FoundInTier, Reader};
+use super::types::{Group, hour_in};
 use super::{LONGEST_TIER_TTL, SecondTier};
 use crate::engine::Engine;
 use crate::entry::encoding::note;
 use crate::key::definitions::Declared;
+use crate::key::version_of;
 use crate::sharing::identity::Audience;
-use crate::sharing::tier_storage::{Names, Record, TierRead, Token, Value};
+use crate::sharing::tier_storage::{Names, Record, TierRead, Token, Types, Value};
 
 /// The first term in the note of a `put` on a handle. It sorts before all others, and no release asks for it.
 pub(super) const OF_PUT: [u8; 8] = [0; 8];
@@ -53,6 +59,19 @@ impl SecondTier {
         all
     }
 
+    /// The names that a key may have for each listed type and build.
+    pub(super) fn names_in_all_builds(&self, types: &Types, key: &str) -> Vec<String> {
+        // Only a key with the version 0 can be of a function that states none.
+        let may_have_build = version_of(key) == Some("0");
+        let builds: Vec<_> = types.builds(hour_in(Duration::ZERO)).filter(|_| may_have_build).collect();
+        let mut names = Vec::new();
+        for fingerprint in Group::of(key).types_in(types) {
+            let all = builds.iter().map(|build| fingerprint ^ build).chain([fingerprint]);
+            names.extend(all.filter_map(|fingerprint| self.common_name(fingerprint, self.codec, key)));
+        }
+        names
+    }
+
     /// Reads the record with this fingerprint, without waiting for a load.
     pub(super) async fn read_valid(
         &self,
@@ -61,11 +80,14 @@ impl SecondTier {
         reader: Reader<'_>,
         markers: &[String],
     ) -> Option<FoundInTier> {
-        let name = self.name_of_value(fingerprint, engine.codec().id(), reader.key)?;
+        if self.stays_here(reader.key) {
+            return None;
+        }
+        let name = self.name_of_value(fingerprint, engine.codec().id(), reader.key);
         // The second round reads a record that the first has adopted.
         for _ in 0..2 {
             let read_at = engine.now();
-            let read = self.read(Some(&name), markers).await.ok()?;
+            let read = self.read(name.as_deref(), markers).await.ok()?;
             match read.value.as_ref().map(|(stored, _)| Record::read(stored)) {
                 Some(Some(Record::Value(value))) => {
                     if let Some(found) = self.valid(value, reader, (&read, read_at), markers).await {
@@ -75,7 +97,7 @@ impl SecondTier {
                 Some(None) => self.record_unreadable(),
                 Some(Some(Record::Claim(_))) | None => {}
             }
-            match self.read_common(engine, (fingerprint, reader), (&name, &read), markers).await {
+            match self.read_common(engine, (fingerprint, reader), (name.as_deref(), &read), markers).await {
                 Common::Put(found, _) => return Some(*found),
                 Common::Adopted => {}
                 Common::Nothing => break,
@@ -84,21 +106,13 @@ impl SecondTier {
         None
     }
 
-    /// The value under the common name, valid or not. A reload outdates it without a look at it.
-    pub(super) async fn common_record(&self, fingerprint: u64, key: &str, own: &str) -> Option<CommonRecord> {
-        let name = self.common_name(fingerprint, self.codec, key).filter(|name| name != own)?;
-        let (stored, _) = self.read(Some(&name), &[]).await.ok()?.value?;
-        let is_value = matches!(Record::read(&stored), Some(Record::Value(_)));
-        is_value.then(|| CommonRecord { name, token: Token::of(&stored) })
-    }
-
     /// Looks under the common name, after `read` has found nothing of use under the name `own`. The `markers`
-    /// of that read serve again.
+    /// of that read serve again. A process that does not know its build has no own name.
     pub(super) async fn read_common(
         &self,
         engine: &Engine,
         (fingerprint, reader): (u64, Reader<'_>),
-        (own, read): (&str, &TierRead),
+        (own, read): (Option<&str>, &TierRead),
         markers: &[String],
     ) -> Common {
         let Some(name) = self.common_name(fingerprint, self.codec, reader.key) else {
@@ -106,11 +120,11 @@ impl SecondTier {
         };
         // No record is valid without these markers. So the first load of a key needs no second read.
         let lacks_marker = read.markers.iter().take(Names::FIRST_MARKERS).any(Option::is_none);
-        if name == own || lacks_marker {
+        if own == Some(name.as_str()) || lacks_marker {
             return Common::Nothing;
         }
         let read_at = engine.now();
-        let Ok(TierRead { value: Some((stored, left)), .. }) = self.read(Some(&name), &[]).await else {
+        let Some((stored, left)) = self.fetch_unless_slow(&name, &markers[..1]).await else {
             return Common::Nothing;
         };
         let Some(Record::Value(value)) = Record::read(&stored) else { return Common::Nothing };
@@ -119,20 +133,39 @@ impl SecondTier {
         let Some(found) = self.valid(value, reader, (&in_common, read_at), markers).await else {
             return Common::Nothing;
         };
-        let token = Token::of(&stored);
+        let record = CommonRecord { name, token: Token::of(&stored) };
         if !is_computed {
-            return Common::Put(Box::new(found), CommonRecord { name, token });
+            return Common::Put(Box::new(found), record);
         }
-        // Only one process can remove this very record, so only one build gets it.
-        let is_taken = matches!(self.replace(&name, &token, None).await, Ok(true));
-        if !is_taken {
-            return Common::Nothing;
-        }
+        let Some(own) = own else { return Common::Nothing };
+        self.list(reader.key, fingerprint).await;
         // The age of a value follows from the time that it has left, so the move must not add any.
         let left = left.min(LONGEST_TIER_TTL).saturating_sub(engine.now().since(read_at));
-        self.list(reader.key, fingerprint).await;
-        let moved = self.replace(own, &Token::of_present(read.value.as_ref()), Some((stored, left))).await;
-        if matches!(moved, Ok(true)) { Common::Adopted } else { Common::Nothing }
+        self.adopt(&record, (stored, left), own, &Token::of_present(read.value.as_ref())).await
+    }
+
+    /// Moves a record to the name `own`, in the place of what `replaces` identifies.
+    ///
+    /// The copy comes first. So the value is always under one of the names, even if a step fails, the caller
+    /// is dropped, or another process of this build looks in between.
+    async fn adopt(
+        &self,
+        from: &CommonRecord,
+        value: (Bytes, Duration),
+        own: &str,
+        replaces: &Token,
+    ) -> Common {
+        let is_copied = matches!(self.replace(own, replaces, Some(value)).await, Ok(true));
+        if !is_copied {
+            return Common::Nothing;
+        }
+        // Only one process can remove this very record, so only one build keeps it.
+        let was_taken = matches!(self.replace(&from.name, &from.token, None).await, Ok(false));
+        if was_taken {
+            drop(self.replace(own, &from.token, None).await);
+            return Common::Nothing;
+        }
+        Common::Adopted
     }
 }
 

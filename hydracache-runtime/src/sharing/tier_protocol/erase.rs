@@ -18,14 +18,13 @@ use std::time::Duration;
 use futures_util::future::try_join_all;
 
 use super::SecondTier;
-use super::types::{Group, hour_in};
 use crate::base::error::{CacheResult, Error};
+use crate::base::fault_injection::{PlantedBug, planted};
 use crate::base::secrets::masked;
 use crate::base::sync::{Arc, PlainMutex};
 use crate::base::time::clock::Tick;
 use crate::base::time::sleep::{first_of, system_sleep};
 use crate::invalidation::CacheInvalidation;
-use crate::key::version_of;
 use crate::sharing::tier_storage::{Names, Record, StoredValues, Token, Types};
 
 /// The first markers of a record are within this many bytes, unless over 400 functions have made its value.
@@ -109,7 +108,7 @@ impl SecondTier {
     pub(in crate::sharing) fn erase_later(self: &Arc<Self>, Erasable { keys, groups }: Erasable) {
         if self.erasures.keys.add(keys.into_iter()) {
             let tier = Arc::clone(self);
-            self.dispatch(async move {
+            self.in_background(async move {
                 let _turn = tier.erasures.keys.turn.lock().await;
                 let keys = tier.take_batch(&tier.erasures.keys).await;
                 if let Err(error) = tier.erase_keys(&keys).await {
@@ -118,8 +117,12 @@ impl SecondTier {
             });
         }
         if self.erasures.scans.add(groups.into_iter()) {
-            self.dispatch(Arc::clone(self).scan_in_turn());
+            self.in_background(Arc::clone(self).scan_in_turn());
         }
+    }
+
+    fn in_background(&self, erasure: impl Future<Output = ()> + Send + 'static) {
+        drop(self.worker().spawn(self.unsent.count_erasure(erasure)));
     }
 
     /// Takes what waits, and returns it when the tier has accepted all its invalidations.
@@ -135,15 +138,9 @@ impl SecondTier {
         // The list is read for each batch, because another process may just have added a type or a build.
         let listed = in_time(self.config.tier.read(Some(&self.names.types()), &[])).await?.value;
         let types = self.with_own_types(listed.map(|(stored, _)| Types::read(&stored)).unwrap_or_default());
-        let builds: Vec<_> = types.builds(hour_in(Duration::ZERO)).collect();
         let mut names = Vec::new();
         for key in keys {
-            // Only a key with the version 0 can be of a function that states none.
-            let builds = if version_of(key) == Some("0") { &builds[..] } else { &[] };
-            for fingerprint in Group::of(key).types_in(&types) {
-                let all = builds.iter().map(|build| fingerprint ^ build).chain([fingerprint]);
-                names.extend(all.filter_map(|fingerprint| self.common_name(fingerprint, self.codec, key)));
-            }
+            names.append(&mut self.names_in_all_builds(&types, key));
             if names.len() >= AT_ONCE {
                 self.erase_invalid(&mem::take(&mut names), Names::FIRST_MARKERS).await?;
             }
@@ -207,7 +204,9 @@ impl SecondTier {
             let current: HashMap<_, _> = wanted.into_iter().zip(read.markers).collect();
             let mut invalid = Vec::new();
             for (name, beginning) in names.iter().zip(&beginnings) {
-                if markers_of(beginning).any(|(marker, seen)| current.get(&marker) != Some(&Some(seen))) {
+                let is_invalid =
+                    markers_of(beginning).any(|(marker, seen)| current.get(&marker) != Some(&Some(seen)));
+                if is_invalid || planted(PlantedBug::ErasureTakesNewerValue) {
                     invalid.push((name, Token::of(beginning)));
                 }
             }

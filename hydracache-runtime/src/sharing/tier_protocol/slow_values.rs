@@ -7,6 +7,9 @@
 //! One timeout proves nothing, because the server may have paused. The second one counts only if the server
 //! has answered just before.
 
+use std::time::Duration;
+
+use bytes::Bytes;
 use xxhash_rust::xxh3::xxh3_64;
 
 use super::SecondTier;
@@ -55,6 +58,19 @@ impl SlowValues {
 }
 
 impl SecondTier {
+    /// The value under a name that no load of this process replaces. One that is too slow counts as absent.
+    pub(super) async fn fetch_unless_slow(
+        &self,
+        name: &str,
+        markers: &[String],
+    ) -> Option<(Bytes, Duration)> {
+        if self.slow_values.is_too_slow(name) {
+            self.slow_values.forget(name);
+            return None;
+        }
+        self.fetch(name, markers).await?.value
+    }
+
     /// Reads a value with its markers, and remembers a timeout. `None` after any failure.
     pub(super) async fn fetch(&self, name: &str, markers: &[String]) -> Option<TierRead> {
         let has_timed_out = self.slow_values.get(name).is_some();

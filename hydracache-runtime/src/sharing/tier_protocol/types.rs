@@ -121,10 +121,10 @@ impl SecondTier {
         self.replace(&name, &replaces, Some((types.write(), self.config.marker_ttl()))).await
     }
 
-    /// Lists this build for as long as it may have values, so that any process can erase them. Returns
-    /// whether that has changed the list.
+    /// Lists this build for as long as it may have values, so that any process can erase or expire them.
+    /// Returns whether that has changed the list.
     fn add_own_build(&self, types: &mut Types) -> bool {
-        if self.config.keeps_across_builds || self.config.tier.stored_values().is_none() {
+        if self.config.keeps_across_builds {
             return false;
         }
         let Some(build) = build::id() else { return false };
@@ -140,8 +140,12 @@ impl SecondTier {
 
     /// The fingerprints of the types that a value of the key may have.
     pub(crate) async fn types_of(&self, key: &str) -> Vec<u64> {
-        let types = self.with_own_types(self.read_types().await.unwrap_or_default());
-        Group::of(key).types_in(&types).collect()
+        Group::of(key).types_in(&self.known_types().await).collect()
+    }
+
+    /// The list in the tier, and what this process has stored.
+    pub(super) async fn known_types(&self) -> Types {
+        self.with_own_types(self.read_types().await.unwrap_or_default())
     }
 
     /// The types that this process has stored count even if the tier has lost the list.

@@ -1,5 +1,7 @@
 //! A stored value belongs to the build that has computed it. The last digit of a value tells that build.
 
+use std::sync::atomic::Ordering::SeqCst;
+
 use hydracache::cached;
 
 use crate::releases::run_as;
@@ -88,14 +90,35 @@ fn a_load_removes_the_put_that_it_has_outdated() {
     });
 }
 
+#[cached(name = "quota", ttl = "1h", stale_on_error = "1h")]
+async fn quota() -> Result<u64, &'static str> {
+    load()
+}
+
 #[test]
-fn a_refresh_removes_the_put_that_it_has_outdated() {
+fn expire_keeps_the_stale_value_of_each_build() {
     on_both(async |shared| {
-        shared.run(async { permit::put(7).await }).await.unwrap();
-        assert_eq!(shared.run(permit::refresh()).await, Ok(1));
-        let is_stored = |(name, _): &(String, String)| name.contains(":v:");
-        if let [url, prefix] = &shared.place[..] {
-            assert_eq!(crate::support::in_redis(url, prefix).into_iter().filter(is_stored).count(), 1);
-        }
+        assert_eq!(shared.run(quota()).await, Ok(1));
+        shared.set(2);
+        assert_eq!(on(&shared.keeping_process(), quota()).await, Ok(2));
+        // This program has another build, and neither of the two values.
+        task(&shared, 1, 0, "expire_quota");
+        shared.set(0);
+        assert_eq!(shared.run(quota()).await, Ok(1));
+        assert_eq!(on(&shared.keeping_process(), quota()).await, Ok(2));
+        shared.set(3);
+        assert_eq!(shared.run(quota()).await, Ok(3));
+    });
+}
+
+#[test]
+fn a_record_that_cannot_be_adopted_stays_where_it_is() {
+    on_both(async |shared| {
+        on(&shared.keeping_process(), permit()).await.unwrap();
+        shared.set(2);
+        shared.control.refuses_values.store(true, SeqCst);
+        assert_eq!(shared.run(permit()).await, Ok(2));
+        shared.control.refuses_values.store(false, SeqCst);
+        assert_eq!(shared.run(permit()).await, Ok(1));
     });
 }

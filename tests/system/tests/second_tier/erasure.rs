@@ -1,5 +1,8 @@
 //! An invalidated value does not stay readable in Redis.
 
+use std::sync::atomic::Ordering::SeqCst;
+use std::time::Duration;
+
 use hydracache::tier::RedisTier;
 use hydracache::{CacheOptions, HydraCache, Runtime, cached};
 
@@ -63,6 +66,8 @@ async fn the_invalidation_of_a_key_erases_its_value() {
     assert_eq!(server.texts(), ["webhook 2", "notice"]);
     server.run(async { webhook::put(2, "text of put".to_owned()).await }).await.unwrap();
     assert_eq!(server.texts(), ["notice", "put"]);
+    server.run(webhook::refresh(2)).await;
+    assert_eq!(server.texts(), ["webhook 2", "notice"]);
 }
 
 #[tokio::test]
@@ -110,5 +115,18 @@ fn a_process_erases_the_values_of_other_builds() {
         assert_eq!(values(), 3);
         run_as(&shared, 2, 0, Some("invalidate_with_tax"), true);
         assert_eq!(values(), 0);
+    });
+}
+
+#[test]
+fn drain_does_not_fail_for_an_erasure_that_takes_longer() {
+    on_both(async |shared| {
+        if shared.is_disk() {
+            return;
+        }
+        shared.control.hangs_in_erasure.store(true, SeqCst);
+        let cache = shared.with_tier(HydraCache::local()).build();
+        cache.flush().await.unwrap();
+        cache.drain(Duration::from_millis(10)).await.unwrap();
     });
 }

@@ -1,7 +1,7 @@
 //! Processes that share a tier, and a tier whose time the test controls.
 
 use std::collections::HashMap;
-use std::sync::atomic::{AtomicU64, Ordering::SeqCst};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::SeqCst};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -11,6 +11,7 @@ use hydracache::testing::ManualClock;
 use hydracache::tier::{Marker, NearCopies, Tier, TierRead};
 use hydracache::{CacheResult, DiskTier, HydraCache, LocalBuilder, Runtime, RuntimeBuilder};
 use hydracache_cluster::RedisTier;
+use hydracache_runtime::bus_support::StoredValues;
 use redis::Commands as _;
 use tempfile::TempDir;
 pub(crate) use test_tools::wait::eventually as until;
@@ -44,6 +45,10 @@ pub(crate) struct Control {
     /// How much time the test has added since each value was written.
     added: Mutex<HashMap<String, Duration>>,
     pub(crate) writes: AtomicU64,
+    /// The tier removes records, but stores none.
+    pub(crate) refuses_values: AtomicBool,
+    /// The tier offers to erase values, and then never answers.
+    pub(crate) hangs_in_erasure: AtomicBool,
     /// No invalidation reaches the tier while a test holds this lock for writing.
     pub(crate) invalidations: tokio::sync::RwLock<()>,
 }
@@ -191,6 +196,10 @@ impl Tier for Controlled {
         self.0.change_from(marker, expected, ttl).await
     }
 
+    fn stored_values(&self) -> Option<&dyn StoredValues> {
+        if self.1.hangs_in_erasure.load(SeqCst) { Some(self) } else { None }
+    }
+
     fn hides_keys(&self) -> bool {
         self.0.hides_keys()
     }
@@ -201,10 +210,24 @@ impl Tier for Controlled {
 
     async fn replace(&self, name: &str, old: &[u8], new: Option<(Bytes, Duration)>) -> CacheResult<bool> {
         self.1.writes.fetch_add(1, SeqCst);
+        if new.is_some() && self.1.refuses_values.load(SeqCst) {
+            return Ok(false);
+        }
         let replaced = self.0.replace(name, old, new).await?;
         if replaced {
             self.1.added.lock().unwrap().insert(name.to_owned(), Duration::ZERO);
         }
         Ok(replaced)
+    }
+}
+
+#[async_trait]
+impl StoredValues for Controlled {
+    async fn beginnings(&self, _: &[String], _: usize) -> CacheResult<Vec<Bytes>> {
+        std::future::pending().await
+    }
+
+    async fn scan(&self, _: &str, _: u64) -> CacheResult<(Vec<String>, u64)> {
+        std::future::pending().await
     }
 }

@@ -43,6 +43,12 @@ fn receipt(source: u64) -> u64 {
     with_tax(source)
 }
 
+/// The tests have a function with this name, and stale values.
+#[cached(name = "quota")]
+fn quota() -> u64 {
+    0
+}
+
 /// Neither release has a type for this entity.
 #[invalidates(tags = ["clerk:{id}"])]
 fn hire(id: u64) {}
@@ -73,6 +79,7 @@ pub(crate) fn run() {
         Ok("find_with_tax") => return print!("{}", with_tax::find().unwrap_or(0)),
         Ok("put_with_tax") => return with_tax::put(source).fire(),
         Ok("invalidate_with_tax") => return with_tax::invalidate().fire(),
+        Ok("expire_quota") => return quota::expire().fire(),
         Ok("hire") => return hire(source),
         Ok("receipt") => return print!("{}", receipt(source)),
         Ok("write") => return stock::invalidate(1).fire(),
