@@ -52,6 +52,14 @@ fn a_wrong_or_missing_password_is_refused() {
 }
 
 #[test]
+fn a_server_without_resp3_refuses_a_wrong_password_too() {
+    let options = ["--rename-command", "HELLO", ""];
+    let Some(server) = Server::with(tempfile::tempdir().unwrap(), &options) else { return };
+    server.set("requirepass", "right");
+    assert_refused(&format!("redis://:outdated@127.0.0.1:{}", server.port));
+}
+
+#[test]
 fn any_other_failure_counts_as_down_and_delays_the_start_by_a_second_at_most() {
     let _turn = turn();
     let Some(server) = Server::start() else { return };

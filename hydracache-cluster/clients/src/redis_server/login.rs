@@ -19,8 +19,13 @@ pub(crate) struct NotConnected {
 impl NotConnected {
     /// `problem` describes `error`.
     pub(super) fn after(error: &RedisError, problem: String) -> Self {
-        Self { problem, is_login_refused: matches!(error.code(), Some("WRONGPASS" | "NOAUTH")) }
+        Self { problem, is_login_refused: refuses_login(error) }
     }
+}
+
+/// Whether a server has answered that the login is wrong or missing.
+pub(super) fn refuses_login(error: &RedisError) -> bool {
+    matches!(error.code(), Some("WRONGPASS" | "NOAUTH"))
 }
 
 impl From<String> for NotConnected {

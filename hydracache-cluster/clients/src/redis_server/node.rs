@@ -14,6 +14,7 @@ use tokio::task::JoinSet;
 
 use super::RedisServer;
 use super::login::NotConnected;
+use super::login::refuses_login;
 use super::tls::MAY_LACK_TLS;
 
 /// How long one server may take to accept a connection and to answer the first commands.
@@ -133,7 +134,12 @@ impl RedisServer {
         };
         // Proxies refuse in many ways, some by closing the connection. But so does a server that has just
         // restarted, which is why it is asked again.
-        let older = self.greet_with_resp2(&to, alias).await.map_err(|_| refusal)?;
+        let older = match self.greet_with_resp2(&to, alias).await {
+            Ok(older) => older,
+            // A server without RESP3 looks at the login only now.
+            Err(error) if refuses_login(&error) => return Err(error),
+            Err(_) => return Err(refusal),
+        };
         Ok(with_resp3().await.unwrap_or_else(|_| (older, Arc::default())))
     }
 
