@@ -6,7 +6,8 @@ use std::time::Duration;
 
 use hydracache_runtime::db_support::{
     KeyBuf, add_namespace, collection_of_any_row, count_as, functions_with_tags, in_any_namespace,
-    instead_of_long, invalidate_exactly, is_key_of_function, publish_too, state_of,
+    instead_of_long, invalidate_exactly, is_in_memory, is_key_of_function, list_for_other_writers, or_found,
+    publish_too, state_of,
 };
 use hydracache_runtime::{
     CacheEntity, CacheInvalidation, CacheKeyBuilder, CacheResult, CacheValue, CommitList, HydraCache,
@@ -149,17 +150,19 @@ impl DbCache {
     /// Removes the results with this key, of all statements and databases.
     ///
     /// Returns `true` if a read would have found one in memory. Only the first statement and database count
-    /// for that, and with a second tier only a closure.
+    /// for that.
     #[track_caller]
     pub fn invalidate_key(&self, key: impl AsRef<str>) -> WriteReceipt<bool> {
         let key = key.as_ref();
+        let is_stored = |mark: String| is_in_memory(self.cache(), &(self.full_key(key) + &mark));
+        let had_marked = self.first_marks(key).into_iter().any(is_stored);
         let removed = if is_key_of_function(key) {
             self.0.view.invalidate_key(key).fire();
             self.cache().invalidate_key(key)
         } else {
             self.0.view.invalidate_key(key)
         };
-        self.published(removed, || self.key_invalidations(key))
+        self.published(or_found(removed, had_marked), || self.key_invalidations(key))
     }
 
     /// Invalidates all results with this tag, in constant time.
@@ -268,9 +271,12 @@ impl DbCache {
         Tag::from(text.as_str())
     }
 
-    /// Both forms in which an entry has a tag.
-    pub(crate) fn entry_tags(&self, tag: &Tag) -> [Tag; 2] {
-        [self.tag(tag.as_str()), in_any_namespace(tag.as_str())]
+    /// The forms in which an entry has a tag.
+    pub(crate) fn entry_tags(&self, tag: &Tag) -> impl Iterator<Item = Tag> + use<> {
+        // Without a tier, this process gets the tag of the row, and derives that of the list by itself.
+        let for_others =
+            if self.first_origins().has_tier { list_for_other_writers(tag.as_str()) } else { None };
+        [self.tag(tag.as_str()), in_any_namespace(tag.as_str())].into_iter().chain(for_others)
     }
 
     /// A key of the namespace, as the cache stores it.

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use hydracache_cluster_clients::__private::Background;
+use hydracache_runtime::bus_support::masked;
 use hydracache_runtime::{
     CacheInvalidationBus, CacheResult, ClusterBuilder, ClusterCandidate, ClusterControlPlane,
     ClusterGeneration, ClusterLease, ClusterLoads, ClusterLogStatus, ClusterMembership, ClusterNode,
@@ -371,7 +372,7 @@ impl ClusterControlPlane for HydraCluster {
         let names = functions.names();
         self.answering.set_functions(functions);
         if let Err(error) = self.inputs.send(Input::Ready(names)) {
-            tracing::warn!(%error, "the other nodes were not told which functions this one runs");
+            tracing::warn!(error = %masked(&error), "the other nodes were not told which functions this one runs");
         }
     }
 }

@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use async_trait::async_trait;
 use bytes::Bytes;
-use hydracache_runtime::bus_support::BusConnection;
+use hydracache_runtime::bus_support::{BusConnection, masked};
 use hydracache_runtime::{
     CacheInvalidation, CacheInvalidationBus, CacheInvalidationFrame, CacheInvalidationMessage,
     CacheInvalidationReceive, CacheInvalidationReceiver, CacheResult,
@@ -91,11 +91,11 @@ fn messages(cluster: &str, invalidations: &Invalidations) -> VecDeque<CacheInval
     let read = |bytes: &Bytes| match CacheInvalidationFrame::decode_for(cluster, bytes) {
         Ok(message) => {
             let invalidation = message.invalidation().clone();
-            // By the generation, a cache knows its own `put`, whose value it keeps.
+            // By the generation, a cache knows its own messages, which spare the values that it has written.
             CacheInvalidationMessage::new(message.publisher(), message.generation(), 0, invalidation)
         }
         Err(error) => {
-            tracing::warn!(%error, "an invalidation of the cluster could not be read; the cache is flushed");
+            tracing::warn!(error = %masked(&error), "an invalidation of the cluster could not be read; the cache is flushed");
             flush()
         }
     };

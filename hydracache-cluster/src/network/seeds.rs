@@ -8,6 +8,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
+use hydracache_runtime::bus_support::masked;
 use tokio::net::lookup_host;
 use tokio::sync::{mpsc, watch};
 use tokio::task::JoinSet;
@@ -91,8 +92,9 @@ impl Seeds {
 }
 
 async fn addresses_of(name: &str) -> Vec<SocketAddr> {
-    let found =
-        lookup_host(name).await.inspect_err(|error| tracing::debug!(%error, name, "a seed has no address"));
+    let found = lookup_host(name)
+        .await
+        .inspect_err(|error| tracing::debug!(error = %masked(&error), name, "a seed has no address"));
     found.into_iter().flatten().filter(|address| is_reachable(*address)).collect()
 }
 

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use axum::Router;
 use axum::serve::{Listener, ListenerExt};
+use hydracache_runtime::bus_support::masked;
 use hyper::server::conn::http1::Builder;
 use hyper_util::rt::{TokioIo, TokioTimer};
 use hyper_util::service::TowerToHyperService;
@@ -45,7 +46,7 @@ pub(super) async fn run(
     let bad_certificates = Arc::new(Refusals::default());
     let mut listener = listener.tap_io(|connection| {
         if let Err(error) = connection.set_nodelay(true) {
-            tracing::debug!(%error, "small answers to another node may be late");
+            tracing::debug!(error = %masked(&error), "small answers to another node may be late");
         }
     });
     loop {
@@ -68,9 +69,11 @@ pub(super) async fn run(
                     Some(tls) => match timeout(HANDSHAKE, tls.accept(connection)).await {
                         Ok(Ok(connection)) => answer(connection, routes, is_kept).await,
                         Ok(Err(error)) if bad_certificates.is_first(clock::now()) => {
-                            tracing::warn!(%error, "a connection without a valid certificate was refused; check the authority and the expiry on all nodes. Repetitions are not logged");
+                            tracing::warn!(error = %masked(&error), "a connection without a valid certificate was refused; check the authority and the expiry on all nodes. Repetitions are not logged");
                         }
-                        Ok(Err(error)) => tracing::debug!(%error, "another connection was refused"),
+                        Ok(Err(error)) => {
+                            tracing::debug!(error = %masked(&error), "another connection was refused");
+                        }
                         Err(_) => tracing::debug!("a client was too slow"),
                     },
                 }
@@ -92,6 +95,6 @@ async fn answer(connection: impl AsyncRead + AsyncWrite + Unpin + 'static, route
         .header_read_timeout(HEADERS)
         .serve_connection(TokioIo::new(connection), TowerToHyperService::new(routes));
     if let Err(error) = served.await {
-        tracing::debug!(%error, "the connection of a node ended early");
+        tracing::debug!(error = %masked(&error), "the connection of a node ended early");
     }
 }

@@ -5,6 +5,8 @@ use std::sync::Arc;
 use std::sync::mpsc::{Receiver, RecvTimeoutError};
 use std::time::Duration;
 
+use hydracache_runtime::bus_support::masked;
+
 use super::clock;
 use super::inputs::Input;
 use super::protocol::{Protocol, Running};
@@ -35,7 +37,7 @@ impl Protocol {
             Err(_) => Some("its thread has panicked, see the standard error; restart the process".to_owned()),
         };
         if let Some(error) = failure {
-            tracing::error!(%error, "this node of the cluster has stopped: its caches load every value from the source until it is restarted");
+            tracing::error!(error = %masked(&error), "this node of the cluster has stopped: its caches load every value from the source until it is restarted");
             shared.status.send_modify(|status| status.failure = Some(error));
             // Its gossip may go on, so the others would leave it its vote.
             shared.said.send_modify(|said| (said.may_vote, said.leads, said.settled) = (false, false, None));

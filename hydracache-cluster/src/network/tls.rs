@@ -6,6 +6,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use hydracache_cluster_clients::__private::{pem_problem, provider};
+use hydracache_runtime::bus_support::masked;
 use rustls::client::ResolvesClientCert;
 use rustls::pki_types::pem::{self, PemObject};
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
@@ -131,7 +132,9 @@ impl Certificate {
             current.0 = now;
             match read_certificate(&self.files) {
                 Ok(certificate) => current.1 = certificate,
-                Err(error) => tracing::error!("the former certificate of this node is used on: {error}"),
+                Err(error) => {
+                    tracing::error!("the former certificate of this node is used on: {}", masked(&error));
+                }
             }
         }
         Arc::clone(&current.1)

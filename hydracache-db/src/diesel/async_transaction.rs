@@ -9,6 +9,7 @@ use std::thread;
 use ::diesel::connection::TransactionManagerStatus;
 use ::diesel_async::methods::ExecuteDsl;
 use ::diesel_async::{AsyncConnection, TransactionManager};
+use hydracache_runtime::db_support::masked;
 
 use super::backend::{DieselBackend, insert_statements, may_commit_early};
 use super::status::{check_commit_ends_transaction, depth, outer_depth};
@@ -150,11 +151,11 @@ where
     if !leaves_changes(connection, invalidations).await {
         invalidations.roll_back();
     } else if let Err(error) = write_outbox(connection, invalidations).await {
-        tracing::warn!(%error, "other processes miss the changes that a rollback has left behind");
+        tracing::warn!(error = %masked(&error), "other processes miss the changes that a rollback has left behind");
     }
     while depth(status(connection)) > outer_depth {
         if let Err(error) = C::TransactionManager::rollback_transaction(connection).await {
-            tracing::warn!(%error, "cannot roll back a transaction");
+            tracing::warn!(error = %masked(&error), "cannot roll back a transaction");
             break;
         }
     }

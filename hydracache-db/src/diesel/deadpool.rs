@@ -24,7 +24,7 @@ macro_rules! pool_of {
                     let mut connection = queue_for_connection(pool.get()).await?;
                     Ok::<_, BoxError>(query.fetch(&mut *connection).await?)
                 };
-                read.0.load_owned(|_| load).await
+                read.0.load_on_pool(load).await
             }
         }
     };

@@ -50,6 +50,8 @@
 #[cfg(feature = "diesel-async")]
 mod async_db_query;
 #[cfg(feature = "diesel-async")]
+mod async_query;
+#[cfg(feature = "diesel-async")]
 mod async_source;
 #[cfg(feature = "diesel-async")]
 mod async_transaction;
@@ -68,6 +70,8 @@ pub use ::diesel;
 #[cfg(feature = "diesel-async")]
 pub use ::diesel_async;
 
+#[cfg(feature = "diesel-async")]
+pub use self::async_query::DieselAsyncQuery;
 #[cfg(feature = "diesel-async")]
 pub use self::async_source::DieselAsyncSource;
 #[cfg(feature = "diesel-async")]

@@ -4,6 +4,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 
 use ::diesel::connection::{Connection, TransactionManager, TransactionManagerStatus};
 use ::diesel::query_dsl::methods::ExecuteDsl;
+use hydracache_runtime::db_support::masked;
 
 use super::backend::{DieselBackend, insert_statements, may_commit_early};
 use super::status::{check_commit_ends_transaction, depth, outer_depth};
@@ -135,11 +136,11 @@ where
     if !leaves_changes(connection, invalidations) {
         invalidations.roll_back();
     } else if let Err(error) = write_outbox(connection, invalidations) {
-        tracing::warn!(%error, "other processes miss the changes that a rollback has left behind");
+        tracing::warn!(error = %masked(&error), "other processes miss the changes that a rollback has left behind");
     }
     while depth(status(connection)) > outer_depth {
         if let Err(error) = C::TransactionManager::rollback_transaction(connection) {
-            tracing::warn!(%error, "cannot roll back a transaction");
+            tracing::warn!(error = %masked(&error), "cannot roll back a transaction");
             break;
         }
     }

@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 use ::sqlx::Pool;
 use async_trait::async_trait;
 use hydracache_runtime::bus_support::TaskReceiver;
+use hydracache_runtime::db_support::masked;
 use hydracache_runtime::{
     CacheInvalidationBus, CacheInvalidationFrame, CacheInvalidationMessage, CacheInvalidationReceive,
     CacheInvalidationReceiver, CacheResult, Error, Marker, ReadProgress,
@@ -251,7 +252,7 @@ impl<DB: OutboxDatabase> Subscriber<DB> {
             let began = Instant::now();
             if let Err(error) = self.pass(&connection, &mut reader, &progress).await {
                 progress.failed(&error);
-                tracing::debug!(%error, "the outbox cannot be read for invalidations; this will be retried");
+                tracing::debug!(error = %masked(&error), "the outbox cannot be read for invalidations; this will be retried");
                 // It may hang, for example on a server that has failed.
                 let broken = std::mem::replace(&mut connection, reader_pool(&self.shared.pool));
                 tokio::spawn(async move { broken.close().await });

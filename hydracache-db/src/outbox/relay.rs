@@ -3,6 +3,7 @@
 use std::time::{Duration, Instant};
 
 use ::sqlx::Pool;
+use hydracache_runtime::db_support::masked;
 use hydracache_runtime::{ErrorKind, HydraCache, WriteReceipt};
 
 use super::migrate::explained;
@@ -190,7 +191,9 @@ impl<DB: OutboxDatabase> OutboxRelay<DB> {
         loop {
             let relayed = self.run_once().await;
             match (&relayed, was_working) {
-                (Err(error), true) => tracing::warn!(%error, "the outbox relay failed and will try again"),
+                (Err(error), true) => {
+                    tracing::warn!(error = %masked(&error), "the outbox relay failed and will try again")
+                }
                 (Ok(_), false) => tracing::info!("the outbox relay works again"),
                 _ => {}
             }

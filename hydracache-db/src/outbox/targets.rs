@@ -4,7 +4,7 @@ use std::collections::{BTreeSet, HashSet};
 
 use hydracache_runtime::db_support::{
     apply_all_from_elsewhere, apply_from_elsewhere, apply_to_memory, as_one, cache_id, collection_of_any_row,
-    in_any_namespace, is_same_cache, lists_of_row, request,
+    in_any_namespace, is_same_cache, lists_of_row, masked, request,
 };
 use hydracache_runtime::{CacheInvalidation, CacheResult, HydraCache, Tag, WriteReceipt};
 
@@ -52,7 +52,7 @@ impl Reach {
 fn log_refusal(applied: CacheResult<()>) {
     if let Err(error) = applied {
         // No entry can have such a key or tag.
-        tracing::debug!(%error, "an outbox row has a key or tag that is too long");
+        tracing::debug!(error = %masked(&error), "an outbox row has a key or tag that is too long");
     }
 }
 

@@ -5,6 +5,7 @@ use std::time::Duration;
 use ::sqlx::postgres::PgListener;
 use ::sqlx::{AssertSqlSafe, PgPool, Row as _};
 use hydracache_runtime::Marker;
+use hydracache_runtime::db_support::masked;
 use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
 
@@ -58,7 +59,7 @@ async fn keep_listening(pool: &PgPool, state: &watch::Sender<Notified>) {
             Ok(Notified::Unknown) => (Notified::Unknown, RETRY_AFTER_ERROR),
             Ok(silent) => (silent, RETRY_AFTER_SILENCE),
             Err(error) => {
-                tracing::debug!(%error, "the change feed cannot listen; this will be retried");
+                tracing::debug!(error = %masked(&error), "the change feed cannot listen; this will be retried");
                 (Notified::No(CANNOT_LISTEN), RETRY_AFTER_ERROR)
             }
         };

@@ -1,8 +1,14 @@
 //! Reads on a connection of the caller, which may be in a transaction.
 
-use hydracache_runtime::CacheValue;
-use hydracache_runtime::db_support::{bypass, cached, fill_since, is_same_cache, load_error};
+use std::panic::Location;
 
+use hydracache_runtime::CacheValue;
+use hydracache_runtime::bus_support::Finding;
+use hydracache_runtime::db_support::{
+    ProblemKind, bypass, cached, fill_since, is_same_cache, load_error, masked, problems_of, report,
+};
+
+use super::policy::KeyKind;
 use super::read::{CacheRead, Fill, Fills};
 use crate::boxed::BoxError;
 use crate::error::Result;
@@ -46,7 +52,11 @@ impl<V: CacheValue> CacheRead<V> {
         F: FnOnce() -> Fut,
         Fut: Future<Output = std::result::Result<V, E>>,
     {
-        let is_ordinary = matches!(transaction, TransactionState::None) && !self.is_bypassed;
+        let is_outside = matches!(transaction, TransactionState::None);
+        if is_outside || self.cached_in_transaction {
+            self.bypass_if_ambiguous();
+        }
+        let is_ordinary = is_outside && !self.is_bypassed;
         if is_ordinary || self.cached_in_transaction {
             self.mark_key();
         }
@@ -86,31 +96,58 @@ impl<V: CacheValue> CacheRead<V> {
         Ok(value)
     }
 
-    /// The read of a query with bound values, at this place. The key of a collection lacks them, so such a
-    /// read bypasses the cache.
-    #[cfg(any(feature = "sqlx", feature = "sea-orm"))]
-    pub(crate) fn with_bound_values(self, at: &std::panic::Location<'_>) -> Self {
-        use hydracache_runtime::bus_support::Finding;
-        use hydracache_runtime::db_support::{ProblemKind, problems_of, report};
+    /// Whether the key is only the name of a collection, and so lacks any bound value.
+    pub(crate) fn lacks_key(&self) -> bool {
+        self.key_kind == KeyKind::OfCollection
+    }
 
-        if self.key_kind != super::policy::KeyKind::OfCollection {
-            return self;
+    /// The read of a query with bound values, at this place. It bypasses the cache if its key lacks them.
+    pub(crate) fn with_bound_values(mut self, at: &Location<'_>) -> Self {
+        if self.lacks_key() {
+            let finding = Finding::new(
+                format_args!(
+                    "the query of the collection `{}` at {at} has bound values, but no key",
+                    self.key
+                ),
+                format_args!("give it a `key` with these values"),
+            );
+            self.bypass(&at.to_string(), &finding);
         }
-        let finding = Finding::new(
-            format_args!("the query of the collection `{}` at {at} has bound values, but no key", self.key),
-            format_args!("give it a `key` with these values"),
-        );
-        report!(problems_of(self.view.cache()), ProblemKind::Bypassed, &at.to_string(), finding = &finding);
-        Self { is_bypassed: true, cached_in_transaction: false, ..self }
+        self
+    }
+
+    /// A read that hides which of several databases it runs on could get the rows of another one.
+    fn bypass_if_ambiguous(&mut self) {
+        if self.origin.is_some_and(|origin| self.db.is_ambiguous(origin)) {
+            let finding = Finding::new(
+                format_args!(
+                    "a `DbCache` reads several databases or roles, and a connection does not show its own"
+                ),
+                format_args!(
+                    "give each database its own `DbCache`, or use `with_replicas` if all have the same data"
+                ),
+            );
+            self.bypass("a `DbCache` with several databases", &finding);
+        }
+    }
+
+    fn bypass(&mut self, subject: &str, finding: &Finding) {
+        report!(problems_of(self.view.cache()), ProblemKind::Bypassed, subject, finding = finding);
+        self.is_bypassed = true;
+        self.cached_in_transaction = false;
     }
 
     /// Returns the cached value, or runs `load`, which takes its connection from a pool.
-    #[cfg(any(feature = "sqlx", feature = "sea-orm"))]
-    pub(crate) async fn load_on_pool<E, Fut>(self, load: Fut) -> Result<V>
+    #[cfg_attr(
+        not(any(feature = "sqlx", feature = "sea-orm")),
+        allow(dead_code, reason = "Diesel has a pool only with further features")
+    )]
+    pub(crate) async fn load_on_pool<E, Fut>(mut self, load: Fut) -> Result<V>
     where
         E: Into<BoxError>,
         Fut: Future<Output = std::result::Result<V, E>> + Send + 'static,
     {
+        self.bypass_if_ambiguous();
         if self.is_bypassed {
             // Boxed, so that the future of a hit stays small.
             return Box::pin(self.load_on_connection(TransactionState::None, || load)).await;
@@ -122,7 +159,7 @@ impl<V: CacheValue> CacheRead<V> {
     fn fill_after_commit(self, value: V) -> Fill {
         Box::new(move |read_stamp| {
             if let Err(error) = fill_since(&self.view, &self.key, read_stamp, value, &self.request(true)) {
-                tracing::debug!(%error, "a value that was read in a transaction is not cached");
+                tracing::debug!(error = %masked(&error), "a value that was read in a transaction is not cached");
             }
         })
     }

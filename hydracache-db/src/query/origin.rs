@@ -4,7 +4,8 @@
 //! of the key.
 //!
 //! Some reads do not show their statement or their database, as with a closure. They count as the first one
-//! that the process has seen. So a bulk read shares its entries with the lookup by id.
+//! that the process has seen. So a bulk read shares its entries with the lookup by id. Once a namespace has
+//! seen two databases, the query of a driver that hides its own bypasses the cache.
 //!
 //! The first statement and database need no mark, so most keys have none. With a second tier they do: another
 //! process may have seen another one first.
@@ -45,23 +46,57 @@ impl DbCache {
 
     fn find_mark(&self, key: &str, kind: KeyKind, origin: Origin) -> Option<String> {
         let first = self.first_origins();
-        let namespace = xxh3_64(self.namespace().as_bytes());
-        let database = origin.database.filter(|_| !self.has_replicas());
-        let database = first.part_of_mark(namespace, database, usize::MAX);
-        let group = xxh3_64_with_seed(key.split(':').next().unwrap_or_default().as_bytes(), namespace);
+        let namespace = self.group_of_namespace();
+        let database = first.database_in_mark(namespace, origin.database.filter(|_| !self.has_replicas()));
         let statement = match (kind, origin.statement) {
-            (KeyKind::OfRow, shown) => first.part_of_mark(group, shown, usize::MAX),
+            (KeyKind::OfRow, shown) => first.part_of_mark(group_of_rows(namespace, key), shown, usize::MAX),
             (KeyKind::OfStatement, _) | (_, None) => None,
-            // `users` and `users:team:7` are two kinds of keys, so neither needs a mark.
-            (_, shown) => {
-                first.part_of_mark(combined(group, key.split(':').count() as u64), shown, REMEMBERED)
-            }
+            (_, shown) => first.part_of_mark(group_of_keys(namespace, key), shown, REMEMBERED),
         };
-        if statement.is_none() && database.is_none() {
-            return None;
-        }
-        Some(query_mark(combined(statement.unwrap_or_default(), database.unwrap_or_default())))
+        mark(statement, database)
     }
+
+    /// The marks that the first statement and database may have given to this key.
+    pub(crate) fn first_marks(&self, key: &str) -> Vec<String> {
+        let first = self.first_origins();
+        if !first.has_tier {
+            return Vec::new();
+        }
+        let namespace = self.group_of_namespace();
+        let database = first.database_in_mark(namespace, None);
+        let groups = [group_of_rows(namespace, key), group_of_keys(namespace, key)];
+        let statements = groups.map(|group| first.part_of_mark(group, None, 0));
+        statements.into_iter().chain([None]).filter_map(|statement| mark(statement, database)).collect()
+    }
+
+    /// Whether a read hides its database, although this namespace is used with several.
+    #[cfg(any(feature = "sqlx", feature = "diesel-async", feature = "sea-orm"))]
+    pub(super) fn is_ambiguous(&self, origin: Origin) -> bool {
+        origin.database.is_none()
+            && !self.has_replicas()
+            && self.first_origins().has_several_databases(self.group_of_namespace())
+    }
+
+    fn group_of_namespace(&self) -> u64 {
+        xxh3_64(self.namespace().as_bytes())
+    }
+}
+
+/// The group of the lookups by id of one entity.
+fn group_of_rows(namespace: u64, key: &str) -> u64 {
+    xxh3_64_with_seed(key.split(':').next().unwrap_or_default().as_bytes(), namespace)
+}
+
+/// The group of other keys. `users` and `users:team:7` are in two groups, so neither needs a mark.
+fn group_of_keys(namespace: u64, key: &str) -> u64 {
+    combined(group_of_rows(namespace, key), key.split(':').count() as u64)
+}
+
+fn mark(statement: Option<u64>, database: Option<u64>) -> Option<String> {
+    if statement.is_none() && database.is_none() {
+        return None;
+    }
+    Some(query_mark(combined(statement.unwrap_or_default(), database.unwrap_or_default())))
 }
 
 fn combined(one: u64, other: u64) -> u64 {

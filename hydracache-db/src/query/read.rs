@@ -33,7 +33,7 @@ pub(crate) struct CacheRead<V> {
     /// Whether the read neither uses nor fills the cache.
     #[cfg_attr(
         not(any(feature = "sqlx", feature = "diesel-async", feature = "sea-orm")),
-        allow(dead_code, reason = "only these drivers show bound values")
+        allow(dead_code, reason = "only the reads of these drivers bypass the cache")
     )]
     pub(super) is_bypassed: bool,
     pub(super) context: Context,

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use ::sqlx::SqliteConnection;
 use ::sqlx::error::DatabaseError;
+use hydracache_runtime::db_support::masked;
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::timeout;
 
@@ -37,7 +38,7 @@ pub(super) async fn invalidate_again(
         if batch.iter().any(|work| matches!(work, Work::Commit(_)))
             && let Err(error) = wait_for_writer(&mut connection).await
         {
-            tracing::warn!(%error, "cannot tell when a SQLite commit has ended; everything that follows the feed is invalidated");
+            tracing::warn!(error = %masked(&error), "cannot tell when a SQLite commit has ended; everything that follows the feed is invalidated");
             invalidate(&tables, &Changes::new());
         }
         let mut waiting = Vec::new();

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use ::sqlx::sqlite::{SqliteOperation, UpdateHookResult};
 use ::sqlx::{AssertSqlSafe, SqliteConnection};
+use hydracache_runtime::db_support::masked;
 
 use super::changes::{Changes, WatchedTable};
 
@@ -26,7 +27,7 @@ pub(super) async fn add_triggers(tables: &[WatchedTable], connection: &mut Sqlit
              begin update {former} set rowid = old.rowid; end"
         );
         if let Err(error) = ::sqlx::raw_sql(AssertSqlSafe(triggers)).execute(&mut *connection).await {
-            tracing::debug!(%error, table = table.name, "this connection has no triggers on a watched table");
+            tracing::debug!(error = %masked(&error), table = table.name, "this connection has no triggers on a watched table");
         }
     }
 }

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use hydracache_db::{DbCache, HydraCacheEntity, PreparedQueryPolicy};
 use hydracache_runtime::testing::InMemoryTier;
+use hydracache_runtime::{CacheInvalidation, CacheInvalidationBus, CacheInvalidationMessage};
 use hydracache_runtime::{CacheOptions, HydraCache, InMemoryInvalidationBus, Runtime};
 use sqlx::sqlite::{SqlitePoolOptions, SqliteRow};
 use sqlx::{FromRow, Row, SqlitePool};
@@ -70,7 +71,7 @@ async fn each_statement_and_database_has_its_own_entry_and_each_invalidation_rea
             assert_eq!([read().await, read().await], [3, 0]);
             for way in 0..4 {
                 match way {
-                    0 => _ = db.invalidate_key(&key).await.unwrap(),
+                    0 => assert!(db.invalidate_key(&key).await.unwrap()),
                     1 => _ = db.cache().invalidate_prefix(format!("db:{key}")).await.unwrap(),
                     2 => db.invalidate_tag("roster").await.unwrap(),
                     _ => db.clear().await.unwrap(),
@@ -236,4 +237,60 @@ async fn a_key_that_imitates_a_mark_reads_no_other_entry_and_is_invalidated() {
     assert!(db.cache().contains_key(&manual).await);
     db.cache().invalidate_key(&manual).await.unwrap();
     assert!(!db.cache().contains_key(&manual).await);
+}
+
+#[tokio::test]
+async fn a_connection_is_not_cached_once_its_namespace_has_seen_two_databases() {
+    let (one, other) = (ship(&[1]).await, ship(&[9]).await);
+    for db in [in_memory(), on(&InMemoryTier::new())] {
+        let on_connection = async |db: &DbCache, pool: &SqlitePool| -> Vec<i64> {
+            let mut connection = pool.acquire().await.unwrap();
+            db.cached().key("crew").sqlx_all(&mut connection, sqlx::query_scalar(ALL)).await.unwrap()
+        };
+        ids(&db, "crew", &one, ALL).await;
+        assert_eq!((on_connection(&db, &one).await, db.cache().stats().hits), (vec![1], 1));
+        ids(&db, "crew", &other, ALL).await;
+        assert_eq!([on_connection(&db, &other).await, on_connection(&db, &one).await], [[9], [1]]);
+        assert_eq!(on_connection(&db.clone().with_replicas(), &other).await, [1]);
+        let problems = Runtime::builder().cache(db.cache().clone()).build().unwrap().problems().concat();
+        assert!(problems.contains("give each database its own `DbCache`"), "{problems}");
+    }
+}
+
+#[tokio::test]
+async fn the_row_of_a_writer_without_its_type_invalidates_the_lists_of_its_namespace() {
+    let (pool, bus) = (ship(&[1]).await, std::sync::Arc::new(InMemoryInvalidationBus::default()));
+    let db = DbCache::new(HydraCache::local().shared_invalidation_bus(bus.clone()).build(), "db");
+    let list = async || db.for_collection::<Sailor>().sqlx_all(&pool, sqlx::query_as(ALL)).await.unwrap();
+    let rows = [("db:other:sailor:2", 1), ("db:db:sailor:2", 2), ("db:%*:sailor:2", 3)];
+    for (tag, expected) in rows {
+        list().await;
+        db.cache().put("last", 0, CacheOptions::new().tag("last")).await.unwrap();
+        for tag in [tag, "last"] {
+            let what = CacheInvalidation::Tag(tag.to_owned());
+            bus.publish(CacheInvalidationMessage::unsequenced("worker", what)).await.unwrap();
+        }
+        until("both have arrived", async || !db.cache().contains_key("last").await).await;
+        list().await;
+        assert_eq!(loads(&db), expected, "{tag}");
+    }
+}
+
+#[tokio::test]
+async fn the_invalidation_of_a_key_with_a_mark_leaves_cached_errors_alone() {
+    #[hydracache::cached(errors = "1h", tags = |id: &u64| [format!("captain:{id}")])]
+    fn captain() -> Result<u64, String> {
+        Err("ashore".to_owned())
+    }
+
+    let (pool, db) = (ship(&[1, 2]).await, in_memory());
+    let runtime = Runtime::builder().cache(db.cache().clone()).build().unwrap();
+    let failures = || runtime.sync_scope(|| (captain().unwrap_err(), db.cache().stats().load_failures).1);
+    ids(&db, "crew", &pool, ALL).await;
+    ids(&db, "crew", &pool, FIRST).await;
+    assert_eq!(failures(), 1);
+    db.invalidate_key("crew").await.unwrap();
+    assert_eq!(failures(), 1);
+    db.invalidate_tag("any").await.unwrap();
+    assert_eq!(failures(), 2);
 }

@@ -6,7 +6,7 @@ use std::fmt::Display;
 const MASK: &str = "***";
 
 /// An error, as the log may show it.
-pub(crate) fn masked(error: &dyn Display) -> String {
+pub fn masked(error: &dyn Display) -> String {
     without_secrets(&error.to_string())
 }
 

@@ -32,6 +32,7 @@ spellings! {
     /// | `List` | `db:shop:%list:users` | a query that any user can change; in its `Query` form, also a value with `AnyRow` | any `user:{id}`, and `users` |
     /// | `Members` | `db:%*:%members:users` | a function's single user, or one inside an entity. With `db:%*:users`, it replaces `users`, which a `DbCache` invalidates for each row. In a shared cache, a collection with a `:` stays | `users` from a `DbCache`, if it means all rows |
     /// | `AnyRow` | `db:%*:%row:user` | a value that any user can change: by its type, or by the tag `users` or `user:*` | any `user:{id}` |
+    /// | `UnknownLists` | `db:%*:%lists:user` | with a second tier, a query that has the `List` tag of users | `user:{id}` from a writer that does not know the collection |
     /// | `Absence` | `db:%*:%absence:user` | a `None` or an empty list without tags; a value tagged `sale:*` without a derive | each tag that a user can have |
     /// | `InnerRow` | `db:%*:%shown:user:7` | no entry: `entity_tags` returns it for a row inside an entity, and the entry gets `user:7` | nothing, so a write with `entity_tags` leaves that row alone |
     /// | `Every` | `%every` | no entry: it says that the tags from a value are incomplete, and the entry depends on every tag | nothing |
@@ -46,6 +47,7 @@ spellings! {
     /// | `BeginOfWrite`, `EndOfWrite` | `%write:begin` | no entry | a write that takes several messages, as its first and last tag |
     Members = "db:%*:%members:",
     AnyRow = "db:%*:%row:",
+    UnknownLists = "db:%*:%lists:",
     Absence = "db:%*:%absence:",
     InnerRow = "db:%*:%shown:",
     PlainKeys = "db:%*:%plain:",

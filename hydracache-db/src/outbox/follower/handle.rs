@@ -76,7 +76,7 @@ impl Shared {
 /// The handle of a running [`OutboxFollower`](crate::outbox::OutboxFollower).
 ///
 /// The follower runs until [`stop`](Self::stop), even if the handle is dropped. If its tokio runtime ends
-/// before that, its caches load every value until another follower starts.
+/// before that, its caches load every value until another follower starts with the same address and role.
 #[derive(Debug)]
 pub struct FollowerHandle {
     shared: Arc<Shared>,

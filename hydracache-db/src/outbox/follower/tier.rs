@@ -9,7 +9,7 @@
 use std::time::{Duration, Instant};
 
 use ::sqlx::Pool;
-use hydracache_runtime::db_support::{self, Checkpoint, TierPause, Turn, is_same_cache};
+use hydracache_runtime::db_support::{self, Checkpoint, TierPause, Turn, is_same_cache, masked};
 use hydracache_runtime::{CacheResult, HydraCache};
 
 use crate::error::{Context, DbError, Result};
@@ -178,7 +178,7 @@ impl SharedTier {
     }
 
     fn failed(&mut self, error: &dyn std::fmt::Display) {
-        tracing::debug!(%error, "the outbox cannot be applied to the second tier; this will be retried");
+        tracing::debug!(error = %masked(&error), "the outbox cannot be applied to the second tier; this will be retried");
         self.distrust(false);
     }
 }

@@ -92,7 +92,7 @@ async fn a_query_runs_again_only_after_an_invalidation() {
     let name = String::from("Ada");
     // A query can borrow its arguments.
     let of_name = |name| users::table.filter(users::name.eq(name)).select(users::id);
-    let ids = || cache.collection::<i64>("users").tag("tenant:7");
+    let ids = || cache.collection::<i64>("users").key("users:named:Ada").tag("tenant:7");
     assert_eq!(ids().diesel_load_all(&mut connection, of_name(&name)).await.unwrap(), [42]);
     rename(&mut connection).await.unwrap();
     assert_eq!(ids().diesel_load_all(&mut connection, of_name(&name)).await.unwrap(), [42], "a hit");
@@ -104,6 +104,28 @@ async fn a_query_runs_again_only_after_an_invalidation() {
     assert_eq!(read(&cache, &mut connection).await, "Grace");
     cache.invalidate_entity_named("user", 42).await.unwrap();
     assert!(!is_cached(&cache).await);
+}
+
+#[tokio::test]
+async fn other_bound_values_and_other_boxed_statements_get_their_own_rows() {
+    let Some((_database, mut connection)) = filled().await else { return };
+    let cache = users();
+    for (name, ids) in [("Ada", &[42][..]), ("Grace", &[])] {
+        let query = users::table.filter(users::name.eq(name)).select(users::id);
+        assert_eq!(
+            cache.collection::<i64>("users").diesel_load_all(&mut connection, query).await.unwrap(),
+            ids
+        );
+    }
+    assert_eq!(cache.cache().stats().loads, 0);
+    for _ in 0..2 {
+        let all = || users::table.select(users::id).into_boxed();
+        for (query, ids) in [(all(), &[42][..]), (all().filter(users::name.is_null()), &[])] {
+            let list = cache.collection::<i64>("users");
+            assert_eq!(list.diesel_load_all(&mut connection, query).await.unwrap(), ids);
+        }
+    }
+    assert_eq!(cache.cache().stats().loads, 2);
 }
 
 #[tokio::test]

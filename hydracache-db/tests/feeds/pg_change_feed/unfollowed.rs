@@ -232,6 +232,9 @@ async fn a_cache_whose_follower_has_ended_with_its_runtime_loads_until_another_s
     let set_up = || tokio::runtime::Runtime::new().unwrap().block_on(follower.start()).unwrap();
     let _handle = tokio::task::spawn_blocking(set_up).await.unwrap();
     assert!(!is_answering().await);
+    let Some(other) = Farm::database().await else { return };
+    OutboxFollower::new(other).apply_to_cache(&cache).start().await.unwrap();
+    assert!(!is_answering().await, "the follower of another database is no replacement");
     OutboxFollower::new(pool).apply_to_cache(&cache).start().await.unwrap();
     assert!(is_answering().await);
 }

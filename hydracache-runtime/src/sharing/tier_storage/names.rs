@@ -198,7 +198,12 @@ impl Names {
 
     /// The position of the epoch of a tag in [`epochs`](Self::epochs).
     pub(crate) fn epoch_of(tag: &str) -> usize {
-        usize::try_from(xxh3_64(tag.as_bytes()) % EPOCHS).expect("there are few epochs")
+        // A writer changes these two tags together, and one epoch saves it a command.
+        let hash = match Reserved::UnknownLists.strip(tag) {
+            Some(entity) => xxh3_64(Reserved::AnyRow.tag(entity).as_str().as_bytes()),
+            None => xxh3_64(tag.as_bytes()),
+        };
+        usize::try_from(hash % EPOCHS).expect("there are few epochs")
     }
 
     /// The markers on which an entry depends.
@@ -240,7 +245,7 @@ impl Names {
             CacheInvalidation::Tag(tag) => {
                 // The marker of an absence is made of the epochs, so it needs no change of its own.
                 let forms = implied::with_forms(tag).filter(|form| !Reserved::Absence.matches(form));
-                (any_row_without_type(tag).map(Cow::Owned).into_iter().chain(forms))
+                (for_programs_with_type(tag).into_iter().map(Cow::Owned).chain(forms))
                     .flat_map(|form| self.epoch_and_tag(&form))
                     .collect()
             }
@@ -364,15 +369,22 @@ impl Names {
     }
 }
 
-/// The tag of any `user` for a tag such as `user:7`, if this program has no type for that entity. Another
-/// program may have one, and the lists that it has stored hear only of this marker.
-fn any_row_without_type(tag: &str) -> Option<String> {
-    let (name, _) = tag.split_once(':')?;
+/// For a tag such as `user:7`: the tags of the lists of users that this program cannot derive, because it
+/// lacks the type or its collection. Another program may have both, and its stored lists have these markers.
+fn for_programs_with_type(tag: &str) -> Vec<String> {
+    let mut all = Vec::new();
+    let Some((name, _)) = tag.split_once(':') else { return all };
     if Reserved::of(tag).is_some() || in_db(tag).is_some() {
-        return None;
+        return all;
     }
     let any_row = entities::any_row_of(name);
-    if implied::by(tag).contains(&any_row.as_str()) { None } else { Some(any_row.as_str().to_owned()) }
+    if !implied::by(tag).contains(&any_row.as_str()) {
+        all.push(any_row.as_str().to_owned());
+    }
+    if entities::lists_of_row(tag).is_empty() {
+        all.push(entities::unknown_lists_of(name).as_str().to_owned());
+    }
+    all
 }
 
 impl NearCopies {

@@ -1,9 +1,10 @@
 //! The record of a list has the tags of its entities.
 
 use hydracache::prelude::*;
+use hydracache_db::DbCache;
 use serde::{Deserialize, Serialize};
 
-use crate::support::{load, on, on_both};
+use crate::support::{cache, load, on, on_both};
 
 #[derive(Debug, Clone, Serialize, Deserialize, HydraCacheEntity)]
 #[hydracache(entity = "member", collection = "members", tags = ["club:{club}"])]
@@ -65,5 +66,26 @@ fn a_worker_without_the_type_of_a_row_invalidates_its_lists() {
         crate::releases::run_as(&shared, 1, 1, Some("hire"), true);
         service.catch_up().await.unwrap();
         assert_eq!([crate::support::on(&service, counts()).await, shared.run(counts()).await], [[2, 2]; 2]);
+    });
+}
+
+#[test]
+fn a_worker_without_the_type_of_a_row_invalidates_the_lists_of_queries() {
+    async fn count(namespace: &str) -> usize {
+        let rows = (0..load().unwrap()).map(Clerk).collect();
+        let list = DbCache::new(cache(), namespace).for_collection::<Clerk>();
+        list.load_all(|| async { Ok::<_, &str>(rows) }).await.unwrap().len()
+    }
+
+    on_both(async |shared| {
+        let service = shared.process();
+        assert_eq!(on(&service, count("shop")).await, 1);
+        shared.set(2);
+        let of_other_shop = async { DbCache::new(cache(), "other").invalidate_entity::<Clerk>(1).await };
+        shared.run(of_other_shop).await.unwrap();
+        assert_eq!(shared.run(count("shop")).await, 1);
+        crate::releases::run_as(&shared, 1, 1, Some("hire"), true);
+        service.catch_up().await.unwrap();
+        assert_eq!([on(&service, count("shop")).await, shared.run(count("shop")).await], [2, 2]);
     });
 }
