@@ -134,6 +134,9 @@ async fn a_cache_whose_servers_are_gone_says_so_and_keeps_no_old_value() {
     };
     eventually("the bus works", 60, async || is_cached().await.then_some(())).await;
     drop(nodes);
+    // The end of an earlier lease can also flush the cache, so the outage is awaited first.
+    let is_noticed = async || health().contains("bus of main was last read").then_some(());
+    eventually("the outage is noticed", 20, is_noticed).await;
     eventually("the cache is flushed", 20, async || (!cache.contains_key("key").await).then_some(())).await;
     assert!(health().contains("Degraded") && health().contains("bus of main was last read"), "{}", health());
 }

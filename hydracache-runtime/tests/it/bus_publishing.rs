@@ -85,6 +85,8 @@ async fn a_failed_message_is_published_when_the_bus_works_again<B: CacheInvalida
     assert_eq!(b.held(&["k"]), ["k"], "the bus rejected the message, and the next attempt needs a pause");
     assert_eq!(b.remote_of(Removed).await.key(), Some("k"));
     assert_eq!(b.held(&["k", "l"]), ["l"]);
+    // The message can arrive before its publisher has counted it.
+    a.cache.drain(crate::support::seconds(60)).await.unwrap();
     let stats = a.stats();
     assert_eq!(stats.distributed_invalidation_publish_failures, 5);
     assert_eq!(stats.distributed_invalidations_published, 1);

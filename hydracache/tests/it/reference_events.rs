@@ -85,7 +85,7 @@ async fn two_caches_on_a_bus_share_invalidations() -> CacheResult<()> {
     let here = HydraCache::local().shared_invalidation_bus(bus.clone()).invalidation_node_id("here").build();
     let there = HydraCache::local().shared_invalidation_bus(bus).invalidation_node_id("there").build();
     for cache in [&here, &there] {
-        cache.put("order:7", 7_u64, CacheOptions::new().tag("orders")).await?;
+        cache.get_or_insert_with("order:7", CacheOptions::new().tag("orders"), || async { 7_u64 }).await?;
     }
     let mut events = there.subscribe_tag("orders");
     here.invalidate_tag("orders").await?;

@@ -20,7 +20,7 @@ async fn a_row_of_a_late_transaction_that_is_trimmed_unread_invalidates() {
     let late =
         outbox::OutboxFollower::new(pool.clone()).apply_to(&users).poll_every(Duration::from_secs(3600));
     let late = late.max_lag(Duration::from_secs(3600)).start().await.unwrap();
-    drop(service);
+    service.feed.stop().await;
     late.caught_up().await.unwrap();
     let load = || async { Ok::<_, std::io::Error>(1) };
     users.entity::<i32>("user", 1).load(load).await.unwrap();
@@ -133,7 +133,8 @@ async fn a_feed_reads_each_row_once_during_a_long_transaction() {
     let Some(mut service) = Service::start().await else { return };
     // On a busy machine, the default lag would make the feed skip rows and empty the cache.
     let patient = postgres::change_feed(service.pool.clone()).max_lag(Duration::from_secs(600));
-    service.feed = patient.apply_to(&service.users).start().await.unwrap();
+    let patient = patient.apply_to(&service.users).start().await.unwrap();
+    std::mem::replace(&mut service.feed, patient).stop().await;
     let mut long = service.pool.begin().await.unwrap();
     sqlx::query("update users set name = 'slow' where id = 1").execute(&mut *long).await.unwrap();
     run(&service.pool, "insert into hydracache_outbox (kind, name) select 'row', 'user:' || id from generate_series(1, 50000) id").await;
