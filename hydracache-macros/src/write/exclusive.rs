@@ -4,11 +4,12 @@
 //! evaluates the targets when it is dropped. If that cannot compile, the write invalidates all that the
 //! targets could name.
 
-use proc_macro2::{Delimiter, Group, Span, TokenStream, TokenTree};
+use proc_macro2::{TokenStream, TokenTree};
 use quote::{ToTokens, quote_spanned};
 use syn::ext::IdentExt;
 use syn::{FnArg, Ident, Lifetime, Pat, ReceiverKind, Type};
 
+use super::other_self::with_other_self;
 use super::returned_future::lifetimes_of;
 use crate::cached::signature::Signature;
 use crate::cached::tokens::runtime_at;
@@ -182,51 +183,9 @@ impl Changing {
     }
 }
 
-/// The code with another name for the variable `self`. Paths, imports and nested functions keep theirs.
-fn with_other_self(code: TokenStream) -> TokenStream {
-    let tokens: Vec<_> = code.into_iter().collect();
-    let is_sign =
-        |at: usize, sign| matches!(tokens.get(at), Some(TokenTree::Punct(it)) if it.as_char() == sign);
-    let mut is_in_item = false;
-    let renamed = tokens.iter().enumerate().map(|(at, token)| match token {
-        TokenTree::Group(group) if is_in_item => {
-            is_in_item = group.delimiter() != Delimiter::Brace;
-            token.clone()
-        }
-        _ if is_in_item => {
-            is_in_item = !is_sign(at, ';');
-            token.clone()
-        }
-        TokenTree::Ident(word) if word == "self" && !(is_sign(at + 1, ':') && is_sign(at + 2, ':')) => {
-            Ident::new("__this", Span::call_site().located_at(word.span())).into()
-        }
-        TokenTree::Ident(word) => {
-            is_in_item =
-                word == "use" || (word == "fn" && matches!(tokens.get(at + 1), Some(TokenTree::Ident(_))));
-            token.clone()
-        }
-        TokenTree::Group(group) => {
-            let mut renamed = Group::new(group.delimiter(), with_other_self(group.stream()));
-            renamed.set_span(group.span());
-            renamed.into()
-        }
-        TokenTree::Punct(_) | TokenTree::Literal(_) => token.clone(),
-    });
-    renamed.collect()
-}
-
 #[cfg(test)]
 mod tests {
-    use quote::quote;
-
     use super::*;
-
-    #[test]
-    fn only_the_variable_self_is_renamed() {
-        let kept = quote!(use self::a::{self, b}; impl A { fn f(&self) -> u8 { self.0 } } self::g(););
-        let renamed = with_other_self(quote!(#kept self.id = m!(self.id);));
-        assert_eq!(renamed.to_string(), quote!(#kept __this.id = m!(__this.id);).to_string());
-    }
 
     #[test]
     fn an_argument_is_lent_only_if_nothing_can_keep_it() {

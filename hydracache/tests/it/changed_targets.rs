@@ -97,3 +97,28 @@ fn the_future_stays_send() {
     fn is_send(_: impl Send) {}
     is_send(Player { squad: 1 }.move_on(pending()));
 }
+
+impl Player {
+    #[invalidates(tags = ["squad:{self.squad}"])]
+    #[invalidates(squad(self.squad))]
+    fn checked(&mut self) -> &'static str {
+        self.squad += 1;
+        tracing::info!(?self.squad, old = %self.squad, %self.squad, "moved {}", self.squad % self.squad);
+        assert!(self.squad < 3, "squad {} is full", self.squad);
+        assert!(self.squad > 1);
+        stringify!(self.squad)
+    }
+}
+
+#[test]
+fn macros_that_print_their_code_show_self() {
+    let (log, _collecting) = test_tools::log::Log::of_this_thread();
+    assert_eq!(invalidated_by(|player| assert_eq!(player.checked(), "self.squad")), [1, 2]);
+    assert_eq!(log.count(&["self.squad=2 old=2 self.squad=2"]), 1);
+}
+
+#[test]
+#[should_panic(expected = "assertion failed: self.squad > 1")]
+fn so_does_a_failed_assertion() {
+    isolated_sync(|| Player { squad: 0 }.checked());
+}
