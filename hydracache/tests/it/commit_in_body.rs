@@ -114,6 +114,49 @@ fn a_list_may_serve_several_transactions() {
     assert_eq!(cached_after(last_batch_is_left_open), [false; 2]);
 }
 
+#[invalidates(berth(7), at = commit(tx))]
+fn update(tx: &CommitList, body: fn(&CommitList)) {
+    body(tx);
+}
+
+#[test]
+fn a_target_from_an_argument_counts_for_each_transaction_of_the_body() {
+    let retry = |tx: &CommitList| {
+        tx.roll_back();
+        assert_eq!(cached(), [false, true], "the next attempt may commit at any moment");
+        commit(tx);
+    };
+    assert_eq!(cached_after(|tx| update(&tx, retry)), [false, true]);
+    assert_eq!(cached_after(|tx| update(&tx, CommitList::roll_back)), [true; 2]);
+
+    isolated_sync(|| {
+        let tx = CommitList::new();
+        update(&tx, commit);
+        fill();
+        assert_eq!(cached(), [true; 2], "the list may never be used again");
+        commit(&tx);
+        assert_eq!(cached(), [false, true], "the body may have left a last batch open");
+    });
+}
+
+#[test]
+fn the_targets_stay_hidden_if_the_body_has_rolled_back_and_may_have_begun_again() {
+    fn check(write: impl Fn(&CommitList), hidden: [bool; 2]) {
+        for (end, expected) in [(commit as fn(&CommitList), hidden), (CommitList::roll_back, [true; 2])] {
+            isolated_sync(|| {
+                let tx = CommitList::new();
+                fill();
+                write(&tx);
+                assert_eq!(cached(), hidden);
+                end(&tx);
+                assert_eq!(cached(), expected);
+            });
+        }
+    }
+    check(|tx| update(tx, CommitList::roll_back), [false, true]);
+    check(|tx| _ = insert(tx.clone(), CommitList::roll_back, Ok(7)), [false; 2]);
+}
+
 #[test]
 fn a_commit_on_another_thread_never_misses_the_targets() {
     #[invalidates(tags = ["berth:{result}"], new_row, at = commit(tx))]
