@@ -198,6 +198,48 @@ fn a_cache_that_is_first_used_during_the_write_hides_too() {
     });
 }
 
+#[test]
+fn so_does_one_whose_entry_comes_from_the_result() {
+    #[cached(skip(cache, row), cache = cache)]
+    fn own(cache: &HydraCache, id: u64, row: u64) -> u64 {
+        row
+    }
+    #[invalidates(own(cache, *result), new_row = false)]
+    async fn write(cache: &HydraCache, gate: &Semaphore) -> Result<u64, Down> {
+        gate.acquire().await.unwrap().forget();
+        Err(Down)
+    }
+    isolated_sync(|| {
+        let (cache, gate) = (HydraCache::local().build(), Semaphore::new(0));
+        let mut failing = pin!(write(&cache, &gate));
+        assert!(poll_once(&mut failing).is_pending());
+        assert_eq!([own(&cache, 1, 1), own(&cache, 1, 2)], [1, 2]);
+        gate.add_permits(1);
+        assert!(poll_once(&mut failing).is_ready());
+        assert_eq!([own(&cache, 1, 3), own(&cache, 1, 4)], [3, 3]);
+
+        let after_cancellation = HydraCache::local().build();
+        write(&after_cancellation, &gate).now_or_never();
+        assert_eq!([own(&after_cancellation, 1, 5), own(&after_cancellation, 1, 6)], [5, 6]);
+    });
+}
+
+#[test]
+fn a_list_hides_a_target_that_it_already_has_without_hiding() {
+    #[invalidates(crane(), hide = false, at = commit(list))]
+    fn import(list: &CommitList) {}
+    #[invalidates(crane(), at = commit(list))]
+    fn save(list: &CommitList) {}
+
+    isolated_sync(|| {
+        let list = CommitList::new();
+        fill();
+        import(&list);
+        save(&list);
+        assert_eq!((crane::peek(), list.len()), (None, 1));
+    });
+}
+
 #[invalidates(tags = ["pier:1"])]
 async fn endless() {
     pending::<()>().await;

@@ -2,7 +2,7 @@
 
 use crate::base::sync::Arc;
 use crate::cache::HydraCache;
-use crate::cache::pending_invalidation::PendingInvalidation;
+use crate::cache::pending_invalidation::{InAnyCache, PendingInvalidation};
 use crate::codegen::reads::locate::{no_cache, with};
 use crate::engine::Initiator;
 use crate::event::CacheStats;
@@ -65,7 +65,8 @@ pub fn pending_any_entry(site: &'static CallSite) -> PendingInvalidation {
         return pending_all(site, None);
     }
     let runtime = Runtime::current();
-    let chosen = runtime.expression_caches().map(|caches| caches.all()).unwrap_or_default();
-    let all = CacheInvalidation::Namespace(site.escaped_namespace().to_owned());
-    PendingInvalidation::in_each(chosen.into_iter(), &all)
+    let chosen = with_function(site, |state| state?.expression_caches.clone());
+    // A cache that is first used during the write takes over its window and its pause from the default cache.
+    let default = &mut [runtime.default_cache()].into_iter();
+    PendingInvalidation::in_each(InAnyCache::Function(site.escaped_namespace()), default, chosen)
 }

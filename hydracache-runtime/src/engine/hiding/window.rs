@@ -73,7 +73,8 @@ impl Engine {
         }
     }
 
-    /// Takes over those windows of `other` whose tags also concern a cache that is used for the first time.
+    /// Takes over those windows of `other` whose targets also concern a cache that is used for the first
+    /// time.
     pub(crate) fn adopt_windows(self: &Arc<Self>, other: &Self) {
         let hiders = other.hiders();
         for hider in hiders.iter() {
