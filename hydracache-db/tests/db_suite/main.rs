@@ -33,11 +33,21 @@ async fn the_race_on_mysql_has_no_stale_read() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn on_mysql_no_locked_update_is_lost() {
-    if let Some(suite) = harness::Suite::<harness::on_sqlx::OnSqlx<sqlx::MySql>>::on_mysql().await {
+async fn no_locked_update_is_lost_on_mysql<A: harness::Adapter>() {
+    if let Some(suite) = harness::Suite::<A>::on_mysql().await {
         behaviours::races::each_holder_of_a_lock_reads_the_update_of_the_one_before(suite).await;
     }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn on_mysql_sqlx_loses_no_locked_update() {
+    no_locked_update_is_lost_on_mysql::<harness::on_sqlx::OnSqlx<sqlx::MySql>>().await;
+}
+
+#[cfg(feature = "sea-orm-mysql")]
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn on_mysql_sea_orm_loses_no_locked_update() {
+    no_locked_update_is_lost_on_mysql::<harness::on_sea_orm::OnSeaOrm<harness::on_sea_orm::MariaDb>>().await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -89,4 +99,9 @@ mod diesel_async {
         on_mariadb,
         crate::harness::on_diesel_async::OnMariaDb
     );
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn on_mysql_no_locked_update_is_lost() {
+        crate::no_locked_update_is_lost_on_mysql::<crate::harness::on_diesel_async::OnMariaDb>().await;
+    }
 }

@@ -3,6 +3,7 @@
 mod behind_generics;
 mod dropped_transaction;
 mod in_db_transaction;
+mod locked_updates;
 mod on_diesel;
 mod on_diesel_async;
 mod on_sqlx;
