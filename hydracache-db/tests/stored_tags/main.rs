@@ -196,6 +196,35 @@ async fn a_record_without_the_tag_of_a_collection_with_a_colon_reloads_once() {
     assert_eq!(loads, [1, 1, 0]);
 }
 
+#[tokio::test]
+async fn a_record_without_the_marker_of_a_start_lasts_until_a_write_changes_that() {
+    #[cached(tags = ["gate:1"])]
+    fn declared() {
+        LOADS.set(LOADS.get() + 1);
+    }
+    #[cached(tags = |()| ["gate:1"])]
+    fn from_the_value() {
+        LOADS.set(LOADS.get() + 1);
+    }
+    #[hydracache::invalidates(tags = ["gate:{result}"], new_row = false)]
+    fn fail() -> Result<u8, &'static str> {
+        Err("no such gate")
+    }
+
+    for read in [declared, from_the_value] {
+        let server = hydracache_runtime::testing::InMemoryTier::new();
+        let process =
+            |left_out| runtime_with(HydraCache::local().tier(Markers::leaving_out(left_out, &server)));
+        let loads = |left_out| {
+            process(left_out).sync_scope(read);
+            LOADS.take()
+        };
+        assert_eq!([loads(Some("default:t:%start:gate:")), loads(None)], [1, 0]);
+        process(None).sync_scope(fail).unwrap_err();
+        assert_eq!([loads(None), loads(None)], [1, 0]);
+    }
+}
+
 #[cached(name = "login", version = 1)]
 fn login(name: IgnoreCase<String>) -> usize {
     name.0.len()

@@ -174,17 +174,15 @@ async fn tagged_by_value(row: u32) -> u32 {
 #[tokio::test]
 async fn an_unconfirmed_value_does_not_come_from_the_second_tier() {
     let tier = hydracache::testing::InMemoryTier::new();
-    let start = || HydraCache::local().tier(tier.clone()).tier_timeout(LIMIT).build();
-    let here = start();
+    let start = || HydraCache::local().tier(tier.clone()).tier_timeout(LIMIT);
+    let here = start().build();
     let of_here = runtime_over(here.clone());
     assert_eq!(of_here.scope(by_tag()).now_or_never(), None);
     here.invalidate_key("after the other one").await.unwrap();
-    // A process that starts only now has not heard of the pause.
-    let there = start();
+    // This process ignores the pause, as one of 0.1.34 does.
+    let there = start().abandoned_write_timeout(Duration::ZERO).build();
     let of_there = runtime_over(there.clone());
     of_there.scope(tagged_by_value(1)).await;
-    while there.tier_status().unwrap().stores == 0 {
-        tokio::task::yield_now().await;
-    }
+    test_tools::wait::until("the value is stored", async || there.tier_status().unwrap().stores > 0).await;
     assert_eq!(of_here.scope(tagged_by_value(2)).await, 2);
 }

@@ -1,7 +1,8 @@
 //! Other processes must not store what an abandoned write may still change either.
 //!
 //! They are told by a [reserved tag](Reserved::Pause) that names the target. So no format of a message
-//! changes, and to an earlier release it is a tag that no entry has.
+//! changes, and to an earlier release it is a tag that no entry has. A second tier sends no messages, so its
+//! readers ask for these tags, see `sharing/tier_protocol/pauses.rs`.
 
 use crate::engine::Engine;
 use crate::invalidation::CacheInvalidation;
@@ -19,19 +20,28 @@ impl Engine {
     /// Call it before the invalidation of `what` is published.
     pub(super) fn publish_pause(&self, what: &CacheInvalidation) {
         if self.remote().is_some() {
-            let tag = [Reserved::Pause.text(), &paused(what)].concat();
-            self.publish_change(CacheInvalidation::Tag(tag));
+            self.publish_change(CacheInvalidation::Tag(pause_tag(what)));
         }
     }
 
     /// Applies the rest of such a tag. The writer repeats the invalidation when the pause is over.
     pub(super) fn apply_pause(&self, paused: &str) {
-        let what = match (paused.strip_prefix(OF_TAG), paused.strip_prefix(OF_KEYS)) {
-            (Some(tag), _) => CacheInvalidation::Tag(tag.to_owned()),
-            (_, Some(keys)) => CacheInvalidation::Prefix(keys.to_owned()),
-            (None, None) => return,
-        };
-        self.pause_storing(&what);
+        if let Some(what) = paused_by(paused) {
+            self.pause_storing(&what);
+        }
+    }
+}
+
+/// The tag that pauses a target.
+pub(crate) fn pause_tag(what: &CacheInvalidation) -> String {
+    [Reserved::Pause.text(), &paused(what)].concat()
+}
+
+/// The target in the rest of such a tag.
+pub(crate) fn paused_by(rest: &str) -> Option<CacheInvalidation> {
+    match rest.strip_prefix(OF_TAG) {
+        Some(tag) => Some(CacheInvalidation::Tag(tag.to_owned())),
+        None => Some(CacheInvalidation::Prefix(rest.strip_prefix(OF_KEYS)?.to_owned())),
     }
 }
 

@@ -40,7 +40,7 @@ pub struct TierPause(Arc<SecondTier>);
 
 impl Drop for TierPause {
     fn drop(&mut self) {
-        self.0.pauses.fetch_sub(1, Ordering::AcqRel);
+        self.0.follower_pauses.fetch_sub(1, Ordering::AcqRel);
     }
 }
 
@@ -53,7 +53,7 @@ pub(crate) fn checkpoint(engine: &Arc<Engine>, name: &str) -> Option<Checkpoint>
 impl Checkpoint {
     /// Keeps the cache from reading its tier.
     pub fn pause(&self) -> TierPause {
-        self.tier.pauses.fetch_add(1, Ordering::AcqRel);
+        self.tier.follower_pauses.fetch_add(1, Ordering::AcqRel);
         TierPause(Arc::clone(&self.tier))
     }
 

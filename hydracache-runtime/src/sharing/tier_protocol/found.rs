@@ -198,10 +198,13 @@ impl SecondTier {
     /// Whether a record is valid although it lacks the declared marker `name`, whose state is `current`.
     ///
     /// Usually it is not: a version of the program with other tags has stored it. But earlier releases have
-    /// added fewer forms to the tags of queries, and to keys with type arguments. A record may lack the
-    /// marker of such a form as long as no invalidation has changed that marker.
+    /// added fewer forms to the tags of queries, and to keys with type arguments, and have no markers of
+    /// starts. A record may lack the marker of such a form as long as no invalidation has changed that
+    /// marker.
     fn may_lack(&self, name: &String, current: Option<Marker>, declared: &[String]) -> bool {
-        let is_added = |tag: &str| Reserved::is_internal(tag) || Reserved::of(tag) == Some(Reserved::List);
+        let is_added = |tag: &str| {
+            Reserved::is_internal(tag) || matches!(Reserved::of(tag), Some(Reserved::List | Reserved::Start))
+        };
         let is_second_form = self.names.tag_of(name).is_some_and(is_added)
             || declared.iter().any(|key| self.names.portable(key).as_ref() == Some(name));
         is_second_form && !current.is_some_and(|marker| marker.is_change())
@@ -210,7 +213,10 @@ impl SecondTier {
     /// The tags among the markers of a record, as many as an entry may have. The value's own tags come first
     /// in a record. Those that do not fit remain dependencies.
     fn tags_of_copy(&self, markers: &[(String, Marker)]) -> Vec<String> {
-        let tags = || markers.iter().filter_map(|(name, _)| self.names.tag_of(name));
+        let tags = || {
+            let all = markers.iter().filter_map(|(name, _)| self.names.tag_of(name));
+            all.filter(|tag| !Reserved::Start.matches(tag))
+        };
         let most = if counted(tags()) > MAX_TAGS { MAX_TAGS } else { usize::MAX };
         tags().take(most).map(str::to_owned).collect()
     }

@@ -133,6 +133,7 @@ impl SecondTier {
             return None;
         }
         missing.extend(self.missing_digests(&found));
+        missing.extend(self.missing_starts(&found, &tags));
         if missing.is_empty() {
             return Some(found);
         }
@@ -161,6 +162,17 @@ impl SecondTier {
             for (present, _) in &found.markers {
                 missing.remove(present);
             }
+        }
+        missing
+    }
+
+    /// The markers of the first segments of tags, which a record of 0.1.34 lacks.
+    fn missing_starts(&self, found: &FoundInTier, tags: &EntryTags) -> Vec<String> {
+        let of_record = found.markers.iter().filter_map(|(name, _)| self.names.tag_of(name));
+        let mut missing = self.names.starts_of(of_record.chain(tags.names()));
+        if !missing.is_empty() {
+            let present: HashSet<&String> = found.markers.iter().map(|(name, _)| name).collect();
+            missing.retain(|name| !present.contains(name));
         }
         missing
     }

@@ -12,6 +12,8 @@
 //! | `cache:k:<key>` | the marker of a key, without the version of its function and its time zones: an invalidation concerns all of them. A key with type arguments has a second one without their modules |
 //! | `cache:n:<segment>` | the marker of all keys that begin with this segment |
 //! | `cache:t:<tag>` | the marker of a tag |
+//! | `cache:t:%start:<segment>:` | the marker of all tags with this first segment, for a write that cannot know the rest |
+//! | `cache:t:%pause:<target>` | when the caching of a target was last paused; without a target, of any. No record has it |
 //! | `cache:t:%key:<digest>` | the marker of a key of a `memory_only` function, see `key/secret.rs` |
 //! | `cache:t:db:%*:%plain:<function>` | the marker of all those keys, for writers where the function is not `memory_only` |
 //! | `cache:k:<function>:%#<number>` | the marker of a key of a `memory_only` function, in a record on the disk |
@@ -24,8 +26,9 @@ use std::collections::HashSet;
 
 use xxhash_rust::xxh3::{xxh3_64, xxh3_128};
 
+use crate::engine::{pause_tag, paused_by};
 use crate::invalidation::CacheInvalidation;
-use crate::key::tag::{Reserved, entities, implied, in_db};
+use crate::key::tag::{Reserved, entities, implied, in_db, starts};
 use crate::key::{escape_into, in_all_versions, secret, stored, type_arguments, version_of, without_version};
 use crate::lease::NearCopies;
 
@@ -216,8 +219,29 @@ impl Names {
         }
         // The tag of its digest has the same marker as the key.
         let tags = tags.filter(|tag| !has_secret || !Reserved::Digest.matches(tag));
-        all.extend(tags.map(|tag| self.tag(tag)));
+        all.extend(self.of_tags(&tags.collect::<Vec<_>>()));
         all
+    }
+
+    /// The markers on which an entry depends for these tags.
+    pub(crate) fn of_tags(&self, tags: &[&str]) -> Vec<String> {
+        let own = tags.iter().map(|tag| self.tag(tag));
+        own.chain(self.starts_of(tags.iter().copied())).collect()
+    }
+
+    /// The markers of the first segments of these tags.
+    pub(crate) fn starts_of<'a>(&self, tags: impl Iterator<Item = &'a str>) -> Vec<String> {
+        starts::of_tags(tags).iter().map(|start| self.tag(start.as_str())).collect()
+    }
+
+    /// The marker that each pause changes.
+    pub(crate) fn any_pause(&self) -> String {
+        self.tag(Reserved::Pause.text())
+    }
+
+    /// The marker that a pause of this target changes.
+    pub(crate) fn pause_of(&self, what: &CacheInvalidation) -> String {
+        self.tag(&pause_tag(what))
     }
 
     /// The marker by which the write of a key reaches the processes that disagree on whether it is secret.
@@ -242,13 +266,8 @@ impl Names {
             CacheInvalidation::Key(key) | CacheInvalidation::Expire(key) => {
                 self.of_key(key).chain(self.for_other_setting(key)).collect()
             }
-            CacheInvalidation::Tag(tag) => {
-                // The marker of an absence is made of the epochs, so it needs no change of its own.
-                let forms = implied::with_forms(tag).filter(|form| !Reserved::Absence.matches(form));
-                (for_programs_with_type(tag).into_iter().map(Cow::Owned).chain(forms))
-                    .flat_map(|form| self.epoch_and_tag(&form))
-                    .collect()
-            }
+            CacheInvalidation::Tag(tag) if Reserved::Pause.matches(tag) => self.changed_by_pause(tag),
+            CacheInvalidation::Tag(tag) => self.changed_by_tag(tag),
             // A prefix also invalidates other keys with the same first segment, which costs loads. Exact
             // prefixes would need a marker for each segment of each key.
             CacheInvalidation::Namespace(prefix) | CacheInvalidation::Prefix(prefix) => {
@@ -271,6 +290,31 @@ impl Names {
                 names
             }
         }
+    }
+
+    fn changed_by_tag(&self, tag: &str) -> Vec<String> {
+        let mut markers = Vec::new();
+        for form in reached_by(tag) {
+            if form == Reserved::Start.text() {
+                // A marker of all tags would cost each record room, and spare only those without a tag.
+                markers.push(self.all());
+            } else if !Reserved::Absence.matches(&form) {
+                // The marker of an absence is made of the epochs, so it needs no change of its own.
+                markers.extend(self.epoch_and_tag(&form));
+            }
+        }
+        markers
+    }
+
+    /// A reader knows only the tags of its value, so the pause of a tag names all that the tag reaches.
+    fn changed_by_pause(&self, pause: &str) -> Vec<String> {
+        let mut markers = vec![self.tag(pause)];
+        if let Some(CacheInvalidation::Tag(tag)) = Reserved::Pause.strip(pause).and_then(paused_by) {
+            let others = reached_by(&tag).into_iter().filter(|form| *form != tag);
+            markers.extend(others.map(|form| self.pause_of(&CacheInvalidation::Tag(form.into_owned()))));
+        }
+        markers.push(self.any_pause());
+        markers
     }
 
     /// The two markers that the invalidation of a tag changes. The epoch comes first, see
@@ -369,6 +413,20 @@ impl Names {
     }
 }
 
+/// The tags by which a tier knows the values that `tag` invalidates. A bare [`Reserved::Start`] stands for
+/// all.
+fn reached_by(tag: &str) -> Vec<Cow<'_, str>> {
+    let Some(start) = Reserved::Start.strip(tag) else {
+        return for_programs_with_type(tag)
+            .into_iter()
+            .map(Cow::Owned)
+            .chain(implied::with_forms(tag))
+            .collect();
+    };
+    let Some(common) = starts::common_to(start) else { return vec![Reserved::Start.text().into()] };
+    starts::implied_by(start).map(Cow::Borrowed).chain([common.as_str().to_owned().into()]).collect()
+}
+
 /// For a tag such as `user:7`: the tags of the lists of users that this program cannot derive, because it
 /// lacks the type or its collection. Another program may have both, and its stored lists have these markers.
 fn for_programs_with_type(tag: &str) -> Vec<String> {
@@ -423,13 +481,15 @@ mod tests {
     #[test]
     fn an_entry_depends_on_every_marker_that_an_invalidation_of_it_changes() {
         let names = Names::new("cache");
-        let markers = names.of_entry("users.get@3:user:42", ["users"].into_iter());
+        let markers = names.of_entry("users.get@3:user:42", ["users", "team:7"].into_iter());
         for what in [
             CacheInvalidation::Key("users.get@3:user:42".into()),
             // Another version of the function.
             CacheInvalidation::Key("users.get@4:user:42".into()),
             CacheInvalidation::Expire("users.get@3:user:42".into()),
             CacheInvalidation::Tag("users".into()),
+            CacheInvalidation::Tag("%start:team:".into()),
+            CacheInvalidation::Tag("%start:te".into()),
             CacheInvalidation::Namespace("users.get@3".into()),
             CacheInvalidation::Prefix("users.get@3:user".into()),
             CacheInvalidation::Flush,
@@ -464,6 +524,7 @@ mod tests {
         for what in [
             CacheInvalidation::Key("user:42".into()),
             CacheInvalidation::Tag("users".into()),
+            CacheInvalidation::Tag("%start:team:".into()),
             CacheInvalidation::Prefix("user".into()),
             CacheInvalidation::Flush,
         ] {

@@ -20,4 +20,5 @@ mod releases;
 mod secrets;
 mod settings;
 mod support;
+mod unknown_rows;
 mod writes;
