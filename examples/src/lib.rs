@@ -17,8 +17,8 @@ mod http {}
 #[doc = include_str!("../../docs/guide/fix_mode.md")]
 mod fix_mode {}
 
-#[doc = include_str!("../../docs/guide/service.md")]
-mod service {}
+#[doc = include_str!("../../docs/guide/tenants.md")]
+mod tenants {}
 
 #[doc = include_str!("../../docs/guide/repository_methods.md")]
 mod repository_methods {}

@@ -1,4 +1,4 @@
-//! The service of the guide: `docs/guide/service.md` explains it, and `several_processes.md` starts two
+//! The service of the guide: `docs/guide/invalidation.md` explains it, and `several_processes.md` starts two
 //! replicas. A test compares this file with those pages.
 
 use std::env;

@@ -224,3 +224,25 @@ async fn a_tag_that_ignores_case_matches_each_spelling() {
     add_seat(&row, "ída@shop.example");
     assert_eq!(seats(&row, "Ida@shop.example"), 2);
 }
+
+#[hydracache::test]
+async fn a_strict_and_a_tolerant_function_share_one_request() {
+    #[cached(ttl = "30m", errors = "30m")]
+    async fn quote_for_checkout(id: u32) -> Result<u32, String> {
+        Ok(id)
+    }
+
+    #[cached(ttl = "1h")]
+    async fn quote(id: u32) -> Result<u32, String> {
+        quote_for_checkout(id).await
+    }
+
+    assert_eq!((quote(7).await, quote_for_checkout(7).await), (Ok(7), Ok(7)));
+    assert_eq!(quote_for_checkout::stats().loads, 1);
+}
+
+#[test]
+fn an_error_of_a_transaction_converts_back_to_that_of_the_driver() {
+    let error = hydracache_db::DbError::from(sqlx::Error::RowNotFound);
+    assert!(matches!(error.into(), sqlx::Error::RowNotFound));
+}

@@ -7,8 +7,8 @@ const MISTAKE: &str = include_str!("../../../tests/services/forum/mistakes/colum
 
 #[test]
 fn the_quoted_reports_are_real() {
-    for page in [include_str!("../../../README.md"), include_str!("../../../docs/guide/testing.md")] {
-        let report = blocks(page, "text")[0];
+    for page in [include_str!("../../../README.md"), include_str!("../../../docs/guide/fix_mode.md")] {
+        let report = blocks(page, "text").pop().unwrap();
         assert!(MISTAKE.contains(report), "{report}");
     }
 }

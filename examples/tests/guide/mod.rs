@@ -10,6 +10,7 @@ mod computations;
 mod fix_mode;
 #[cfg(feature = "http")]
 mod http;
+mod many_threads;
 #[cfg(feature = "actix")]
 mod own_threads;
 #[cfg(feature = "manual-clock")]
@@ -18,6 +19,8 @@ mod recipes;
 mod renamed_tag;
 #[cfg(feature = "redis")]
 mod service;
+#[cfg(feature = "manual-clock")]
+mod tenants;
 
 /// The code blocks of a page whose fence names exactly this language.
 fn blocks<'a>(page: &'a str, language: &str) -> Vec<&'a str> {

@@ -12,14 +12,14 @@ use test_tools::wait::until_blocking;
 
 use super::{blocks, code, replay};
 
-const SERVICE: &str = include_str!("../../../docs/guide/service.md");
+const SERVICE: &str = include_str!("../../../docs/guide/invalidation.md");
 const SEVERAL: &str = include_str!("../../../docs/guide/several_processes.md");
-const TESTING: &str = include_str!("../../../docs/guide/testing.md");
+const CHECK: &str = include_str!("../../../docs/guide/fix_mode.md");
 
 #[test]
 fn the_blocks_of_the_pages_make_up_the_program() {
     let [install, middleware, layer] = blocks(SEVERAL, "rust,ignore").try_into().unwrap();
-    let [check, _server] = blocks(TESTING, "rust,ignore").try_into().unwrap();
+    let [_program, check, _audit] = blocks(CHECK, "rust,ignore").try_into().unwrap();
     // Here, the service shares its package with other programs.
     let check = check.replace(".run()", r#".directory("src/bin/users.rs").run()"#);
     let service = blocks(SERVICE, "rust,ignore").join("\n");

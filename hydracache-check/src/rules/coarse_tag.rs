@@ -8,7 +8,7 @@ use crate::program::Program;
 use crate::source::{FunctionId, read_text};
 
 const ADVICE: &str = "tags by hand pay off for those of these reads that have the most loads: \
-    see `docs/guide/service.md` in the manual";
+    see `docs/guide/invalidation.md` in the manual";
 
 /// `fix` would only add the exact tags, and the coarse ones would still reload everything.
 const LAST_STEP: &str =
