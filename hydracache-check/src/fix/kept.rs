@@ -1,4 +1,15 @@
 //! Decides which owned tags stay although no comparison needs them, because something unseen may.
+//!
+//! `prune` keeps:
+//!
+//! - an `#[invalidates]` with a target or an option, and a read that also has tags by hand;
+//! - an attribute that answers a question. It answers only for the statements that it covers;
+//! - the tags of a function without a known query, with anything that is not understood or not followed, with
+//!   a write that the fix mode leaves to the user, or under `allow_read`, `allow_write`, `allow_pair` or
+//!   `allow_table`;
+//! - a tag beside an invalidation by hand of the same read, which may be for another row or branch;
+//! - a caller's tags, if it ends by awaiting or calling a function that may commit under an unknown name;
+//! - a tag that another string in the source may name, and the other side of each kept tag.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 

@@ -2,6 +2,9 @@
 //!
 //! An outage fails other keys too, and a key recovers from it. So an error counts as the answer of the source
 //! only if it lasts, other keys load between its checks, and no key of the function has recovered meanwhile.
+//!
+//! That rule is for production, where the error must last for the grace period and [`ROUNDS`] checks. A test
+//! fails if every run of one check returns an error, or of two checks in the manual API.
 
 use std::collections::HashMap;
 

@@ -3,6 +3,14 @@
 //!
 //! Such a value need not be data: it may be a client with a counter. So a difference needs more evidence than
 //! that of other values.
+//!
+//! | case | the audit |
+//! |---|---|
+//! | `Debug` shows `..`, an address, a file descriptor, or a name like `Pool`, `Connection`, `Mutex` or `Instant` | compares the other fields, and treats unexpected errors as outages |
+//! | a value changes while cached, like an atomic counter | stops checking the function. A sample watches its first 100 loads. |
+//! | only times differ | ignores that |
+//! | a check cannot rerun the body | fails a test only after two consecutive runs agree. After an annotated write, it repeats the call for that. |
+//! | the trait panics, or `Debug` prints megabytes or a cycle | skips the value |
 
 use std::fmt::Debug;
 use std::panic::{AssertUnwindSafe, catch_unwind};

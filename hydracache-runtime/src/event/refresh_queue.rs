@@ -1,6 +1,8 @@
 //! The order of the refreshes that wait for a permit. Two of them take turns: the one whose key was read most
 //! while it waited, and the next in the order of arrival. So an export does not keep a front page old, and
 //! busy keys do not starve the export. At most one read of a key counts in each `retry_after` interval.
+//!
+//! Under overload, rarely read keys wait about a sixth longer for that.
 
 use std::cmp::Reverse;
 use std::collections::VecDeque;

@@ -1,4 +1,7 @@
 //! The check of a call of one key. A loader whose result differs runs again, to see whether it repeats that.
+//!
+//! It does so once in a sample, and up to [`RUNS`] times in a test. By serde or `Debug`, a list or a joined
+//! string in another order counts as not repeatable.
 
 use std::task::{Context, Poll};
 use std::time::Duration;

@@ -2,6 +2,9 @@
 //!
 //! Such loads may hold all connections of a pool. The cache cannot know whether the source has one, so it
 //! cancels none of them. `schedule::lingers_at` says which loads count.
+//!
+//! Eight overdue loads of a function must still run 10 s after their callers gave up. That refers to the
+//! function's lowest usual time, so a function that has become slow for good is listed too.
 
 use std::task::Context;
 

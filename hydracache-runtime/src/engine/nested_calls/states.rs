@@ -3,6 +3,21 @@
 //! A recursion keeps its states until its outermost call returns, because one that branches takes exponential
 //! time if they are evicted. Large states are kept only once the recursion has needed one of them twice.
 //! Until then it keeps the latest few.
+//!
+//! So a walk over a tree of images, which reuses nothing, exceeds the capacity by only a quarter. One that
+//! reuses them may compute its first states twice. [`MAX_BYTES`] holds about 2.5 million small states.
+//!
+//! Dependencies are exact for the first [`EXACT_STATES`] states, or for an eighth of `max_bytes`.
+//! Invalidating any key of the function invalidates all later states. With a second tier, all dependencies
+//! stay exact, which takes more memory.
+//!
+//! Reloading states that expire or are invalidated while they load could take exponential time too. So from
+//! its fourth level on, a recursion reuses them:
+//!
+//! - A result that is computed from an invalidated state is not stored.
+//! - An expired state is reused only if it has three cached levels below it.
+//! - That reuse lasts as long as the slowest load of the recursion took. A later load reuses the state only
+//!   if that load inherits its expiry.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::atomic::Ordering::Relaxed;

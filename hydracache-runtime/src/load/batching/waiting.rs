@@ -1,4 +1,11 @@
 //! How long a caller waits for a merged query, and how it loads beside one that takes too long.
+//!
+//! Up to `max_extra_loads` callers load beside it at a time. If all of those wait for a lock that a further
+//! caller holds, that caller waits until its `wait_timeout`, and then all callers run their own queries. If
+//! the runner is no longer polled, the others start another query.
+//!
+//! If the source hangs, a call fails after a little more than twice the `load_timeout`, or three times if
+//! another call is loading its key.
 
 use std::future::{Future, pending, poll_fn};
 use std::hash::Hash;

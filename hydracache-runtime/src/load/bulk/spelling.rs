@@ -5,6 +5,15 @@
 //!
 //! A key needs only `Hash`, so its text is taken from what it feeds to a hasher. That needs no code for each
 //! function, and works for strings inside tuples and structs too.
+//!
+//! | a query lacks a key, and has | then |
+//! |---|---|
+//! | a row that nobody requested | The call runs the body again with all its keys, and returns that result as it is. No key of the query is remembered as missing. |
+//! | the row of another key that differs only in case or trailing spaces | The key is not remembered as missing. Other calls that need it query it alone. |
+//!
+//! So each such call makes a second query, and with `batch` up to three. Concurrent calls do not share these.
+//! `unasked_key` shows both spellings if they differ only in case or trailing spaces. With `none`, it reports
+//! every result of the first kind.
 
 use std::collections::{HashMap, HashSet};
 use std::hash::{DefaultHasher, Hash, Hasher};

@@ -6,6 +6,8 @@
 //!
 //! One timeout proves nothing, because the server may have paused. The second one counts only if the server
 //! has answered just before.
+//!
+//! So a process loads such a value at least three times, or 5 to 7 times if a fetch takes seconds.
 
 use std::time::Duration;
 

@@ -1,4 +1,20 @@
 //! What it means for later decisions if a load fails, is cancelled, or loses its caller.
+//!
+//! Only the caller of a failed load gets its error, and the waiters keep waiting, in these cases:
+//!
+//! - A hedge fails, while an older load still has its caller and is neither outdated nor 30 s old. That load
+//!   may hold the last connection. So no hedge starts until it is eight times as old, and waiters with a
+//!   stale value take that value.
+//! - It is the first failure among a load and its hedges since waiters last got an outcome. If the first load
+//!   has failed, and there is a stale value but no `stale_if`, no hedge starts for twice the delay of the
+//!   first hedge.
+//! - The failed load began after a write or a timeout, while the waiters' own load still runs.
+//!
+//! With `stale_on_error`, two loads in a row that lose their callers count as a failure. The key must have
+//! had no answer for a second, for twice the usual time, and for twice the time of its own last load. A
+//! cancelled load counts only if it has run for the usual time, and as long as its key's last load, so
+//! callers with a shorter deadline reveal no hang. If that last load was over eight times as quick as the
+//! usual time, eight times its duration suffices, and at least 1 s.
 
 use super::{Driver, LEAST, LEAST_IF_CALLER_LEFT, Load, MUCH_LONGER, SECOND, much_longer_than, poll_delay};
 use crate::base::time::clock::Tick;
