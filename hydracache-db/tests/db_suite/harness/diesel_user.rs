@@ -35,7 +35,17 @@ impl Rows {
 
     /// The query with the number as an additional column.
     pub(crate) fn counted(&self, sql: &str) -> String {
-        sql.replacen("select ", &format!("select id * 0 + {} as reader, ", self.number), 1)
+        Self::counted_as(sql, &self.number.to_string())
+    }
+
+    /// The same, with a placeholder for [`number`](Self::number).
+    pub(crate) fn counted_as(sql: &str, number: &str) -> String {
+        sql.replacen("select ", &format!("select id * 0 + {number} as reader, "), 1)
+    }
+
+    #[allow(dead_code, reason = "only the adapter of `diesel-async` binds it")]
+    pub(crate) fn number(&self) -> i64 {
+        self.number.try_into().unwrap()
     }
 }
 

@@ -4,6 +4,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use deadpool::Runtime;
+use diesel::query_builder::{BoxedSqlQuery, SqlQuery};
 use diesel::sql_types::BigInt;
 use diesel_async::pooled_connection::AsyncDieselConnectionManager;
 use diesel_async::pooled_connection::deadpool::{Object, Pool};
@@ -19,7 +20,7 @@ use super::diesel_user::Rows;
 use super::user::{User, by_id};
 
 macro_rules! adapter {
-    ($name:ident, $connection:ident, $kind:ident) => {
+    ($name:ident, $connection:ident, $kind:ident, $backend:ty, $placeholders:expr) => {
         /// A pool of connections of `diesel-async`.
         #[derive(Clone)]
         pub(crate) struct $name {
@@ -28,6 +29,18 @@ macro_rules! adapter {
         }
 
         impl $name {
+            /// The query for one row. The number of the reader and an id at the end become bound values, or each
+            /// lookup would be another statement.
+            fn for_row(rows: &Rows, sql: &str) -> BoxedSqlQuery<'static, $backend, SqlQuery> {
+                let [of_reader, of_id] = $placeholders;
+                let by_id = sql.rsplit_once(" id = ").and_then(|(start, id)| Some((start, id.parse().ok()?)));
+                let Some((start, id)) = by_id else {
+                    return diesel::sql_query(rows.counted(sql)).into_boxed();
+                };
+                let sql = Rows::counted_as(&format!("{start} id = {of_id}"), of_reader);
+                diesel::sql_query(sql).into_boxed().bind::<BigInt, _>(rows.number()).bind::<BigInt, i64>(id)
+            }
+
             /// Runs a tracked transaction, with a read if `reads` is set.
             async fn run(
                 &self,
@@ -52,7 +65,7 @@ macro_rules! adapter {
                     invalidations.invalidates_tags(write.tags);
                     if reads {
                         let read = if cached { read.cached_in_transaction() } else { read };
-                        let query = diesel::sql_query(rows.counted(&by_id(id)));
+                        let query = Self::for_row(&rows, &by_id(id));
                         let found = read.diesel_load_optional(&mut *connection, query).await?;
                         *sees.lock().unwrap() = found;
                         meanwhile.await;
@@ -104,11 +117,11 @@ macro_rules! adapter {
             }
 
             async fn one(&self, read: DbQuery<User>, sql: &str) -> Result<User> {
-                read.diesel_load_one(&self.pool, diesel::sql_query(self.rows.counted(sql))).await
+                read.diesel_load_one(&self.pool, Self::for_row(&self.rows, sql)).await
             }
 
             async fn optional(&self, read: DbQuery<User>, sql: &str) -> Result<Option<User>> {
-                read.diesel_load_optional(&self.pool, diesel::sql_query(self.rows.counted(sql))).await
+                read.diesel_load_optional(&self.pool, Self::for_row(&self.rows, sql)).await
             }
 
             async fn all(&self, read: DbQuery<User>, sql: &str) -> Result<Vec<User>> {
@@ -121,7 +134,7 @@ macro_rules! adapter {
                 read: DbQuery<User>,
                 sql: &str,
             ) -> Result<Option<User>> {
-                read.diesel_load_optional(&mut **held, diesel::sql_query(self.rows.counted(sql))).await
+                read.diesel_load_optional(&mut **held, Self::for_row(&self.rows, sql)).await
             }
 
             fn plain(
@@ -148,5 +161,5 @@ macro_rules! adapter {
     };
 }
 
-adapter!(OnPostgres, AsyncPgConnection, Postgres);
-adapter!(OnMariaDb, AsyncMysqlConnection, MariaDb);
+adapter!(OnPostgres, AsyncPgConnection, Postgres, diesel::pg::Pg, ["$1", "$2"]);
+adapter!(OnMariaDb, AsyncMysqlConnection, MariaDb, diesel::mysql::Mysql, ["?", "?"]);
