@@ -16,7 +16,7 @@ use super::found::{FoundInTier, Reader};
 use super::types::{Group, hour_in};
 use super::{LONGEST_TIER_TTL, SecondTier};
 use crate::engine::Engine;
-use crate::entry::encoding::note;
+use crate::entry::encoding::{Envelope, note};
 use crate::key::definitions::Declared;
 use crate::key::version_of;
 use crate::sharing::identity::Audience;
@@ -104,6 +104,21 @@ impl SecondTier {
             }
         }
         None
+    }
+
+    /// The value under the common name, for an overwrite that stores `payload` under the name `own`. It is
+    /// invalid then, but would take the room of others. `None` if the tier erases it anyway, see `erase.rs`.
+    pub(super) async fn common_record(&self, own: &str, payload: &Bytes) -> Option<CommonRecord> {
+        if self.config.tier.stored_values().is_some() {
+            return None;
+        }
+        let (_, with_type) = self.names.parts_of(own)?;
+        let (_, key) = with_type.split_once(':')?;
+        let fingerprint = Envelope::open(payload).ok()?.fingerprint;
+        let name = self.common_name(fingerprint, self.codec, key).filter(|name| name != own)?;
+        let (stored, _) = self.fetch_unless_slow(&name, &[self.names.all()]).await?;
+        let is_value = matches!(Record::read(&stored), Some(Record::Value(_)));
+        is_value.then(|| CommonRecord { name, token: Token::of(&stored) })
     }
 
     /// Looks under the common name, after `read` has found nothing of use under the name `own`. The `markers`
