@@ -29,8 +29,8 @@ macro_rules! adapter {
         }
 
         impl $name {
-            /// The query for one row. The number of the reader and an id at the end become bound values, or each
-            /// lookup would be another statement.
+            /// The query for one row. The number of the reader and an id at the end become bound values, or
+            /// each lookup would be another statement.
             fn for_row(rows: &Rows, sql: &str) -> BoxedSqlQuery<'static, $backend, SqlQuery> {
                 let [of_reader, of_id] = $placeholders;
                 let by_id = sql.rsplit_once(" id = ").and_then(|(start, id)| Some((start, id.parse().ok()?)));
