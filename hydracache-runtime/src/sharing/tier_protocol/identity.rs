@@ -25,7 +25,7 @@ use crate::entry::Unfinished;
 use crate::entry::encoding::note;
 use crate::entry::value::Format;
 use crate::key::in_all_versions;
-use crate::key::tag::{EntryTags, unreliable};
+use crate::key::tag::{EntryTags, Reserved, unreliable};
 use crate::load::value_hook::{EntryOverrides, ValueHook};
 use crate::sharing::identity::{Identity, lacks_version};
 use crate::sharing::terms::Terms;
@@ -128,8 +128,11 @@ impl SecondTier {
             return Some(found);
         }
         let mut missing = self.missing_markers(&found, &tags);
-        // Only a record of a release without notes may lack these.
-        if !missing.is_empty() && note::of(&found.payload).is_some() {
+        // Only a record of a release without notes may lack these. But no list of 0.1.34 has the marker for
+        // writers without its entity.
+        let is_recent =
+            |name: &String| self.names.tag_of(name).is_some_and(|tag| Reserved::UnknownLists.matches(tag));
+        if !missing.iter().all(is_recent) && note::of(&found.payload).is_some() {
             return None;
         }
         missing.extend(self.missing_digests(&found));
