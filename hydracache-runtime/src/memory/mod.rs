@@ -7,6 +7,11 @@
 //! 3. The entries that running recursions have *pinned*.
 //!
 //! A write clears its key in all of them. So a key never has two different entries.
+//!
+//! Besides its entries, the default store needs an index of 4 to 544 KiB for each reading thread. In a large
+//! cache, these take up to 34 bytes per entry of capacity, or four times that with more threads than cores. A
+//! full store also remembers evicted keys: 16 bytes per entry, or in a small shard 64 bytes per entry, up to
+//! 16 KiB.
 
 mod hot_cache;
 mod insertions;

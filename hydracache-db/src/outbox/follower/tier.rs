@@ -5,6 +5,10 @@
 //!
 //! A follower that starts, or has missed something, *joins*: it applies the rows after the checkpoint. Until
 //! then its cache does not read the tier. Only if nobody knows those rows is the tier emptied.
+//!
+//! The others wait for that first follower for at most two seconds. So a write invalidates a shared value
+//! once, or twice if the writer also invalidates it directly. A follower may apply a row again if it reads
+//! from a standby, or reads more than 1,000 rows at once.
 
 use std::time::{Duration, Instant};
 

@@ -2,6 +2,16 @@
 //!
 //! A struct that is larger than the fields which it reads has another one. That misses a field which fits
 //! into the padding. The derive of an entity sees the attribute itself.
+//!
+//! These losses are found only if `PartialEq` or `Debug` shows them:
+//!
+//! - a field that `serialize_with` masks, or that a hand-written implementation, `from` or `transparent`
+//!   drops;
+//! - a skipped field of an enum variant, or within a flattened field or a type with `tag` or `untagged`;
+//! - without `HydraCacheEntity`, a skipped field that fits into the padding, such as a `bool` next to an
+//!   `i32` and a `String`, or one alongside `flatten` or `skip_deserializing`;
+//! - a skipped field next to or after a field that `skip_serializing_if` has omitted, unless that is an
+//!   option, a number, a `bool`, a string or a collection.
 
 use std::any::type_name;
 use std::fmt;

@@ -7,6 +7,8 @@
 //! The escapes and marks of `segment.rs` stay as they are, even if they contain the character. A reader skips
 //! each of them whole, because each starts with `%`. For the same reason, a separator that starts with `%`
 //! cannot end a value. A `:` follows such a separator, and takes the place of an empty one.
+//!
+//! So `"{month}{day}"` gives `1:11`. A `:` also follows a text that could begin `:%sha256=`.
 
 #![allow(clippy::inline_always, reason = "a hit computes the constant parts of its key at compile time")]
 
