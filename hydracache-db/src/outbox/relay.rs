@@ -192,7 +192,7 @@ impl<DB: OutboxDatabase> OutboxRelay<DB> {
             let relayed = self.run_once().await;
             match (&relayed, was_working) {
                 (Err(error), true) => {
-                    tracing::warn!(error = %masked(&error), "the outbox relay failed and will try again")
+                    tracing::warn!(error = %masked(&error), "the outbox relay failed and will try again");
                 }
                 (Ok(_), false) => tracing::info!("the outbox relay works again"),
                 _ => {}
