@@ -166,7 +166,7 @@ impl SecondTier {
             for name in declared {
                 let holds = match in_record.get(name) {
                     Some(marker) => current(name) == Some(*marker),
-                    None => self.may_lack(name, current(name), declared),
+                    None => self.is_start(name) || self.may_lack(name, current(name), declared),
                 };
                 if !holds {
                     return None;
@@ -186,6 +186,15 @@ impl SecondTier {
                 seen.extend(names.into_iter().zip(added.markers.into_iter().flatten()));
             }
         }
+        let lacking = self.lacking_starts(&seen, &in_record);
+        if !lacking.is_empty() {
+            let read = self.read_lacking_starts(&lacking).await?;
+            copy_use = copy_use.and(read.lease.as_ref());
+            seen.retain(|(name, _)| !lacking.contains(name));
+            for (name, marker) in lacking.into_iter().zip(read.markers) {
+                seen.push((name, marker?));
+            }
+        }
         let tags = self.tags_of_copy(&markers);
         let inner = markers
             .iter()
@@ -195,16 +204,33 @@ impl SecondTier {
         Some(FoundInTier { payload, life, copy_use, tags, inner, record, markers: seen })
     }
 
+    fn is_start(&self, marker: &str) -> bool {
+        self.names.tag_of(marker).is_some_and(|tag| Reserved::Start.matches(tag))
+    }
+
+    /// The markers of the starts of the `seen` tags that the record lacks, as one of 0.1.34 does.
+    fn lacking_starts(&self, seen: &[(String, Marker)], in_record: &HashMap<&String, Marker>) -> Vec<String> {
+        let mut starts = self.names.starts_of(seen.iter().filter_map(|(name, _)| self.names.tag_of(name)));
+        starts.retain(|name| !in_record.contains_key(name));
+        starts
+    }
+
+    /// `None` if one of them was invalidated, which may have been after the load of the record.
+    async fn read_lacking_starts(&self, lacking: &[String]) -> Option<TierRead> {
+        // A write changes these in the opposite order.
+        let read = self.create(&[lacking, &[self.names.any_start()]].concat()).await.ok()?;
+        let is_changed = |marker: &Option<Marker>| marker.is_none_or(|marker| marker.is_change());
+        let (any, starts) = read.markers.split_last()?;
+        if is_changed(any) && starts.iter().any(is_changed) { None } else { Some(read) }
+    }
+
     /// Whether a record is valid although it lacks the declared marker `name`, whose state is `current`.
     ///
     /// Usually it is not: a version of the program with other tags has stored it. But earlier releases have
-    /// added fewer forms to the tags of queries, and to keys with type arguments, and have no markers of
-    /// starts. A record may lack the marker of such a form as long as no invalidation has changed that
-    /// marker.
+    /// added fewer forms to the tags of queries, and to keys with type arguments. A record may lack the
+    /// marker of such a form as long as no invalidation has changed that marker.
     fn may_lack(&self, name: &String, current: Option<Marker>, declared: &[String]) -> bool {
-        let is_added = |tag: &str| {
-            Reserved::is_internal(tag) || matches!(Reserved::of(tag), Some(Reserved::List | Reserved::Start))
-        };
+        let is_added = |tag: &str| Reserved::is_internal(tag) || Reserved::of(tag) == Some(Reserved::List);
         let is_second_form = self.names.tag_of(name).is_some_and(is_added)
             || declared.iter().any(|key| self.names.portable(key).as_ref() == Some(name));
         is_second_form && !current.is_some_and(|marker| marker.is_change())

@@ -136,7 +136,6 @@ impl SecondTier {
             return None;
         }
         missing.extend(self.missing_digests(&found));
-        missing.extend(self.missing_starts(&found, &tags));
         if missing.is_empty() {
             return Some(found);
         }
@@ -169,17 +168,6 @@ impl SecondTier {
         missing
     }
 
-    /// The markers of the first segments of tags, which a record of 0.1.34 lacks.
-    fn missing_starts(&self, found: &FoundInTier, tags: &EntryTags) -> Vec<String> {
-        let of_record = found.markers.iter().filter_map(|(name, _)| self.names.tag_of(name));
-        let mut missing = self.names.starts_of(of_record.chain(tags.names()));
-        if !missing.is_empty() {
-            let present: HashSet<&String> = found.markers.iter().map(|(name, _)| name).collect();
-            missing.retain(|name| !present.contains(name));
-        }
-        missing
-    }
-
     /// Whether a write may have missed the value, or one that it was made of.
     fn has_unreliable_tag(&self, found: &FoundInTier, tags: &EntryTags) -> bool {
         let markers = found.markers.iter().filter_map(|(name, _)| self.names.parts_of(name));
@@ -190,7 +178,7 @@ impl SecondTier {
     /// The names of the markers that the reader needs and the record lacks. For a record without a note, the
     /// second markers of keys with type arguments are needed too.
     fn missing_markers(&self, found: &FoundInTier, tags: &EntryTags) -> Vec<String> {
-        let mut needed: Vec<_> = tags.names().map(|tag| self.names.tag(tag)).collect();
+        let mut needed = self.names.of_tags(&tags.names().collect::<Vec<_>>());
         if note::of(&found.payload).is_none() {
             needed.extend(found.markers.iter().filter_map(|(name, _)| self.names.portable(name)));
         }

@@ -19,6 +19,7 @@
 //! | `cache:k:<function>:%#<number>` | the marker of a key of a `memory_only` function, in a record on the disk |
 //! | `cache:y` | the types of the stored values, for a reader that names no type |
 //! | `cache:a` | the marker of all values |
+//! | `cache:a:start` | changes before the marker of any start. No record has it, see [`Names::any_start`] |
 //! | `cache:e:<number>` | an epoch, see [`Names::epochs`] |
 
 use std::borrow::Cow;
@@ -234,6 +235,12 @@ impl Names {
         starts::of_tags(tags).iter().map(|start| self.tag(start.as_str())).collect()
     }
 
+    /// The marker that tells whether any start was ever invalidated. On the disk, that of one start cannot:
+    /// it shares its slot with tags, and this one only with the markers of whole caches.
+    pub(crate) fn any_start(&self) -> String {
+        self.name('a', "start")
+    }
+
     /// The marker that each pause changes.
     pub(crate) fn any_pause(&self) -> String {
         self.tag(Reserved::Pause.text())
@@ -293,7 +300,7 @@ impl Names {
     }
 
     fn changed_by_tag(&self, tag: &str) -> Vec<String> {
-        let mut markers = Vec::new();
+        let mut markers = Vec::from_iter(Reserved::Start.matches(tag).then(|| self.any_start()));
         for form in reached_by(tag) {
             if form == Reserved::Start.text() {
                 // A marker of all tags would cost each record room, and spare only those without a tag.
