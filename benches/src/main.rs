@@ -21,6 +21,7 @@ mod redis_server;
 mod rounds;
 mod rows;
 mod table;
+mod valgrind;
 mod workload;
 mod zipf;
 
@@ -48,7 +49,7 @@ fn run() -> Result<(), String> {
         Command::Limits => {
             let mut lines = rows::shapes::limits::count()?;
             lines.extend(rows::blocking::limits::count()?);
-            rows::limits::check(&lines)?;
+            valgrind::check(&lines)?;
         }
         Command::CountedShape(name) => rows::shapes::limits::run_counted(&name)?,
         Command::BlockingSample { case, library } => rows::blocking::print_sample(&case, &library)?,

@@ -284,6 +284,13 @@ impl DbCache {
         [&*self.0.escaped, ":", key].concat()
     }
 
+    /// As [`full_key`](Self::full_key), without an allocation.
+    pub(crate) fn write_full_key(&self, key: &str, out: &mut KeyBuf) {
+        out.push_raw(&self.0.escaped);
+        out.push_raw(":");
+        out.push_raw(key);
+    }
+
     /// The namespace as a cache of values of one type.
     ///
     /// Reads are counted under the name of the query, or else under its entity or collection.

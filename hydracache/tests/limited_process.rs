@@ -5,8 +5,8 @@
 
 use std::hint::black_box;
 
-use hydracache::cached;
 use hydracache::key::MAX_KEY_BYTES;
+use hydracache::{ErrorKind, LoadError, cached};
 use libtest_mimic::{Arguments, Failed, Trial};
 
 /// The name of the test that a child process runs.
@@ -34,6 +34,7 @@ const TESTS: &[Test] = tests![
     an_unlimited_stack_has_room_below_a_recursion_and_its_memory_is_freed: "ulimit -s unlimited",
     the_segments_of_a_large_stack_are_mapped_in_proportion_to_their_use: "ulimit -s 65536",
     an_oversized_argument_takes_no_more_memory_than_the_longest_key: "ulimit -s 8192",
+    a_load_cycle_is_refused_within_100_megabytes: "ulimit -s 8192",
 ];
 
 fn main() {
@@ -112,4 +113,16 @@ fn an_oversized_argument_takes_no_more_memory_than_the_longest_key() {
     let taken = mebibytes("VmHWM") - before;
     assert!(taken < 24, "{taken} MiB");
     assert_eq!(last_byte::stats().bypassed, 1);
+}
+
+#[cached]
+fn ring(node: u64) -> Result<u64, LoadError> {
+    ring((node + 1) % 3)
+}
+
+fn a_load_cycle_is_refused_within_100_megabytes() {
+    let before = mebibytes("VmHWM");
+    assert_eq!(ring(0).unwrap_err().kind(), ErrorKind::LoadCycle);
+    let taken = mebibytes("VmHWM") - before;
+    assert!(taken < 95, "{taken} MiB");
 }

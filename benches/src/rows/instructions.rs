@@ -3,13 +3,13 @@
 //! The program runs itself as a child process with `n` and with `2 n` operations, and divides the difference
 //! by `n`.
 
-use std::env;
 use std::process::{Command, Stdio};
 
 use crate::contestants::{self, checked, ours};
 use crate::number::{as_f64, short};
 use crate::rounds::Effort;
 use crate::table::Section;
+use crate::valgrind::count;
 use crate::workload::SMALL_SET;
 
 /// Internal option: run one contestant as a child process under valgrind.
@@ -66,24 +66,6 @@ fn of_one_run(name: &str, operations: u64) -> Result<u64, String> {
     count(Command::new("valgrind"), &[&format!("--{CHILD}"), name, &operations.to_string()])
 }
 
-/// The instructions of this program with these arguments.
-pub(super) fn count(mut valgrind: Command, arguments: &[&str]) -> Result<u64, String> {
-    valgrind.args(["--tool=callgrind", "--callgrind-out-file=/dev/null"]).stdout(Stdio::null());
-    let output = env::current_exe().and_then(|program| valgrind.arg(program).args(arguments).output());
-    let output = output.map_err(|error| format!("cannot run valgrind: {error}"))?;
-    let report = String::from_utf8_lossy(&output.stderr);
-    collected(&report).filter(|_| output.status.success()).ok_or_else(|| {
-        eprintln!("{report}");
-        format!("the run under valgrind has failed: {}", output.status)
-    })
-}
-
-/// Reads the instruction count from callgrind's report.
-fn collected(report: &str) -> Option<u64> {
-    let (_, number) = report.lines().find_map(|line| line.split_once("Collected : "))?;
-    number.trim().parse().ok()
-}
-
 /// Runs one contestant in the child process: a warm-up, then the given number of operations.
 pub(crate) fn run_counted(name: &str, operations: u64) -> Result<(), String> {
     let all = [contestants::hits(), contestants::misses()].concat();
@@ -97,13 +79,6 @@ pub(crate) fn run_counted(name: &str, operations: u64) -> Result<(), String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn the_count_is_read_from_the_report() {
-        let report = "==7== \n==7== Events    : Ir\n==7== Collected : 4512345\n==7== \n==7== I   refs:      4,512,345\n";
-        assert_eq!(collected(report), Some(4_512_345));
-        assert_eq!(collected("==7== no count"), None);
-    }
 
     #[test]
     fn the_child_rejects_unknown_contestants() {

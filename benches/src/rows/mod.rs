@@ -16,7 +16,6 @@ mod hit;
 mod hit_ratio;
 pub(crate) mod instructions;
 mod large_value;
-pub(crate) mod limits;
 mod memory;
 mod miss;
 mod overtaken;

@@ -9,7 +9,7 @@ use hydracache_runtime::db_support::{
 };
 
 use super::policy::KeyKind;
-use super::read::{CacheRead, Fill, Fills};
+use super::read::{CacheRead, Fill, Fills, ForEntry};
 use crate::boxed::BoxError;
 use crate::error::Result;
 
@@ -61,6 +61,9 @@ impl<V: CacheValue> CacheRead<V> {
             self.mark_key();
         }
         if is_ordinary {
+            if let Some(value) = self.hit() {
+                return Ok(value);
+            }
             let loaded = match self.begin(true) {
                 Ok(started) => started.or_load_in_place(load).await,
                 Err(error) => Err(error),
@@ -77,7 +80,8 @@ impl<V: CacheValue> CacheRead<V> {
             _ => None,
         };
         let since = fills.as_ref().map(|fills| fills.since);
-        let nested = bypass(&self.view, &self.key, since, &self.request(true));
+        let for_entry = self.for_entry();
+        let nested = bypass(&self.view, &self.key, since, &self.request(&for_entry, true));
         let value = match load().await {
             Ok(value) => value,
             Err(error) => {
@@ -86,12 +90,12 @@ impl<V: CacheValue> CacheRead<V> {
             }
         };
         if let Some(nested) = nested {
-            nested.finish(self.value_hook.as_ref(), &value);
+            nested.finish(for_entry.value_hook.as_ref(), &value);
         }
         if self.cached_in_transaction
             && let Some(fills) = fills
         {
-            fills.list.push(self.fill_after_commit(value.clone()));
+            fills.list.push(self.fill_after_commit(value.clone(), for_entry));
         }
         Ok(value)
     }
@@ -156,9 +160,10 @@ impl<V: CacheValue> CacheRead<V> {
     }
 
     /// Prepares to store a value that was read in a tracked transaction.
-    fn fill_after_commit(self, value: V) -> Fill {
+    fn fill_after_commit(self, value: V, for_entry: ForEntry) -> Fill {
         Box::new(move |read_stamp| {
-            if let Err(error) = fill_since(&self.view, &self.key, read_stamp, value, &self.request(true)) {
+            let request = self.request(&for_entry, true);
+            if let Err(error) = fill_since(&self.view, &self.key, read_stamp, value, &request) {
                 tracing::debug!(error = %masked(&error), "a value that was read in a transaction is not cached");
             }
         })

@@ -20,6 +20,11 @@ pub(crate) struct QueryOptions {
 }
 
 impl QueryOptions {
+    /// The name for errors. `operation` is the method that runs the query.
+    pub(super) fn name_or(&self, operation: &'static str) -> Cow<'static, str> {
+        self.name.clone().unwrap_or(Cow::Borrowed(operation))
+    }
+
     /// Changes the times, or the tags outside the namespace.
     pub(crate) fn change(&mut self, change: impl FnOnce(CacheOptions) -> CacheOptions) {
         self.options = change(std::mem::take(&mut self.options));

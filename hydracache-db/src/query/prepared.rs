@@ -303,7 +303,7 @@ impl<T: CacheValue> Prepared<T> {
 
     fn context(&self, operation: &'static str, id: &impl KeySegment) -> Context {
         Context {
-            operation: self.policy.query_options.name.clone().unwrap_or(operation.into()),
+            operation: self.policy.query_options.name_or(operation),
             entity: self.policy.entity.clone(),
             key: Some(self.db.full_key(self.key(id).as_str())),
         }

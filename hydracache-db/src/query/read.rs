@@ -1,10 +1,13 @@
 //! One read through the cache. All drivers read with it.
 
-use hydracache_runtime::db_support::{
-    Accepts, AnyValue, ReadStamp, ReadThrough, Request, ValueHook, begin, value_as,
-};
-use hydracache_runtime::{CacheOptions, CacheResult, CacheValue, RefreshOptions, TypedCache};
+use std::borrow::Cow;
 
+use hydracache_runtime::db_support::{
+    Accepts, AnyValue, KeyBuf, ReadStamp, ReadThrough, Request, ValueHook, begin, hit, value_as,
+};
+use hydracache_runtime::{CacheOptions, CacheResult, CacheValue, TypedCache};
+
+use super::options::QueryOptions;
 use super::origin::Origin;
 use super::policy::KeyKind;
 use crate::boxed::BoxError;
@@ -16,12 +19,14 @@ pub(crate) struct CacheRead<V> {
     pub(super) view: TypedCache<V>,
     pub(super) db: DbCache,
     pub(super) key: String,
+    /// The length of the key without its marks.
+    pub(super) given_length: usize,
     pub(super) key_kind: KeyKind,
     /// `None` for a closure.
     pub(super) origin: Option<Origin>,
-    pub(super) options: CacheOptions,
-    pub(super) refresh: Option<Box<RefreshOptions>>,
-    pub(super) value_hook: Option<ValueHook>,
+    pub(super) query_options: QueryOptions,
+    /// A hit does not call it, and so computes no tags.
+    pub(super) for_entry: fn(&QueryOptions, &DbCache) -> ForEntry,
     /// Whether a value satisfies the read. A cached value that does not is loaded again.
     pub(super) accepts: Accepts,
     /// Whether to use the cache inside a transaction.
@@ -36,7 +41,16 @@ pub(crate) struct CacheRead<V> {
         allow(dead_code, reason = "only the reads of these drivers bypass the cache")
     )]
     pub(super) is_bypassed: bool,
-    pub(super) context: Context,
+    /// The method that the program has called.
+    pub(super) operation: &'static str,
+    /// The name of the entity or collection.
+    pub(super) subject: Option<Cow<'static, str>>,
+}
+
+/// What only a read that may store a value needs.
+pub(super) struct ForEntry {
+    pub(super) options: CacheOptions,
+    pub(super) value_hook: Option<ValueHook>,
 }
 
 impl<V> CacheRead<V> {
@@ -72,30 +86,54 @@ impl<V: CacheValue> CacheRead<V> {
         Fut: Future<Output = std::result::Result<V, E>> + Send + 'static,
     {
         self.mark_key();
+        if let Some(value) = self.hit() {
+            return Ok(value);
+        }
         let loaded = match self.begin(false) {
-            Ok(started) => started.or_load(|| load(&self.context)).await,
+            Ok(started) => started.or_load(|| load(&self.context())).await,
             Err(error) => Err(error),
         };
         self.finish(loaded)
     }
 
-    pub(super) fn request(&self, in_place: bool) -> Request<'_> {
-        Request {
-            options: &self.options,
-            refresh: self.refresh.as_deref(),
-            tags: None,
-            value_hook: self.value_hook.as_ref(),
-            accepts: self.accepts,
-            in_place,
-        }
+    /// The value, if it is fresh and accepted. Otherwise nothing is counted, and the read must `begin`.
+    pub(super) fn hit(&self) -> Option<V> {
+        let write_key = |key: &mut KeyBuf| self.db.write_full_key(&self.key, key);
+        hit(&self.view, write_key, &self.request_with(&self.query_options.options, None, false))
+    }
+
+    pub(super) fn for_entry(&self) -> ForEntry {
+        (self.for_entry)(&self.query_options, &self.db)
+    }
+
+    pub(super) fn request<'a>(&'a self, for_entry: &'a ForEntry, in_place: bool) -> Request<'a> {
+        self.request_with(&for_entry.options, for_entry.value_hook.as_ref(), in_place)
+    }
+
+    fn request_with<'a>(
+        &'a self,
+        options: &'a CacheOptions,
+        value_hook: Option<&'a ValueHook>,
+        in_place: bool,
+    ) -> Request<'a> {
+        let refresh = self.query_options.refresh.as_deref();
+        Request { options, refresh, tags: None, value_hook, accepts: self.accepts, in_place }
     }
 
     pub(super) fn begin(&self, in_place: bool) -> CacheResult<ReadThrough<V>> {
-        begin(&self.view, &self.key, &self.request(in_place))
+        begin(&self.view, &self.key, &self.request(&self.for_entry(), in_place))
     }
 
-    pub(super) fn finish(self, loaded: CacheResult<V>) -> Result<V> {
-        finish(loaded, self.accepts, self.context)
+    pub(super) fn finish(&self, loaded: CacheResult<V>) -> Result<V> {
+        finish(loaded, self.accepts, self.context())
+    }
+
+    fn context(&self) -> Context {
+        Context {
+            operation: self.query_options.name_or(self.operation),
+            entity: self.subject.clone(),
+            key: Some(self.db.full_key(&self.key[..self.given_length])),
+        }
     }
 }
 

@@ -1,12 +1,12 @@
 //! One call of a memoized function. In outline, the attribute expands to this:
 //!
 //! ```text
-//! let miss = match site.look_up(&key) {
+//! let mut miss = match site.look_up(&key) {
 //!     Lookup::Hit(output) => return output,
 //!     Lookup::Miss(miss) => miss,
 //! };
 //! let output = body(arguments);
-//! site.finish(miss, &output);
+//! site.finish(&mut miss, &output);
 //! output
 //! ```
 //!
@@ -36,7 +36,8 @@ pub enum Lookup<R, M> {
 pub struct Miss<K: 'static, V: 'static> {
     table: &'static Table<K, V>,
     hash: u64,
-    key: K,
+    /// `None` once it is stored.
+    key: Option<K>,
     clears_at_start: u32,
     cached_reads_at_start: u32,
     level: Option<Level>,
@@ -72,7 +73,7 @@ impl Site {
             _ => Lookup::Miss(Miss {
                 table,
                 hash,
-                key: key.to_stored(),
+                key: Some(key.to_stored()),
                 level: if self.tracks_recursions() { Level::enter(self) } else { None },
                 clears_at_start: self.clears.mark(),
                 cached_reads_at_start: cached_reads(),
@@ -107,10 +108,12 @@ impl Site {
 
     /// Ends a call whose body has returned. `compare` takes a stored output and a new one, and returns `None`
     /// if that is an error.
+    ///
+    /// It borrows the `miss`, because a move would put a second one into each level of a recursion.
     #[cfg_attr(not(debug_assertions), inline(always))]
     pub fn finish<const AUDITS: bool, K: StoredKey, R, C: Conversion<R>>(
         &'static self,
-        miss: Miss<K, C::Value>,
+        miss: &mut Miss<K, C::Value>,
         output: &mut R,
         conversion: C,
         compare: impl FnOnce(&R, &R) -> Option<Verdict>,
@@ -125,17 +128,17 @@ impl Site {
     /// `value` is `None` for an error. Not inlined, so that its variables are not in each level of a
     /// recursion.
     #[inline(never)]
-    fn store<K: StoredKey, V: Value>(&'static self, miss: Miss<K, V>, value: Option<&V>) {
+    fn store<K: StoredKey, V: Value>(&'static self, miss: &mut Miss<K, V>, value: Option<&V>) {
         let has_read_cache = cached_reads() != miss.cached_reads_at_start;
         if has_read_cache {
             self.report_cached_read();
         }
         let recursion = miss.level.as_ref().map_or(RecursionId::NONE, Level::recursion);
         let is_wanted = !self.is_disabled() || recursion != RecursionId::NONE;
-        match value {
-            Some(value) if is_wanted && !has_read_cache => {
+        match miss.key.take().zip(value) {
+            Some((key, value)) if is_wanted && !has_read_cache => {
                 let may_overflow = miss.level.is_some() && self.shrinks_later();
-                let entry = NewEntry { key: miss.key, value: value.clone(), recursion, may_overflow };
+                let entry = NewEntry { key, value: value.clone(), recursion, may_overflow };
                 miss.table.store(miss.hash, entry, || self.clears.overlap(miss.clears_at_start));
             }
             _ => miss.table.count_load(miss.hash),
@@ -146,12 +149,12 @@ impl Site {
     #[cold]
     fn audit<K: StoredKey, R, C: Conversion<R>>(
         &self,
-        miss: Miss<K, C::Value>,
+        miss: &mut Miss<K, C::Value>,
         output: &mut R,
         conversion: C,
         compare: impl FnOnce(&R, &R) -> Option<Verdict>,
     ) {
-        let Some(stored) = miss.table.peek(miss.hash, &miss.key) else { return };
+        let Some(stored) = miss.key.as_ref().and_then(|key| miss.table.peek(miss.hash, key)) else { return };
         // A program may change what the body reads, if it then clears the function.
         if self.clears.overlap(miss.clears_at_start) {
             return;

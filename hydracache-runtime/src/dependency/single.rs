@@ -36,6 +36,11 @@ impl Dependency {
             }
     }
 
+    /// Whether each change of its version is in the [`ChangeLog`](crate::key::tag::ChangeLog) of its cache.
+    pub(super) fn is_logged(&self) -> bool {
+        matches!(self.kind, Kind::Key | Kind::RewrittenKey | Kind::Tag)
+    }
+
     /// The key by which a set is sorted. The kind comes first, so the wide kinds and `AnyTag` are at the end.
     #[inline]
     pub(super) fn order(&self) -> (Kind, *const TagVersion) {

@@ -9,7 +9,7 @@ use super::recent_changes::RecentChanges;
 use crate::base::ids::next_id;
 use crate::base::sync::{Arc, Ordering, PlainMutex};
 use crate::base::time::clock::{Clock, Tick};
-use crate::key::tag::{TagTable, TagVersion, starts};
+use crate::key::tag::{ChangeLog, TagTable, TagVersion, starts};
 use crate::key::{covers, stored, without_version};
 use crate::lease::{ClusterLease, ReaderLeases};
 
@@ -38,6 +38,8 @@ pub(crate) struct KeyVersionTable {
     pub(crate) windows: Arc<dyn Any + Send + Sync>,
     /// Each nested call needs it, so it is not looked up.
     pub(super) flush: Arc<TagVersion>,
+    /// That of the cache's tags. This table adds the changes of `keys` and `rewritten_keys`.
+    pub(super) log: Arc<ChangeLog>,
     keys: TagTable,
     rewritten_keys: TagTable,
     key_prefixes: TagTable,
@@ -62,6 +64,7 @@ impl KeyVersionTable {
         lease: Option<&Arc<dyn ClusterLease>>,
         reader_leases: Arc<ReaderLeases>,
         windows: Arc<dyn Any + Send + Sync>,
+        log: Arc<ChangeLog>,
     ) -> Self {
         let key_prefixes = TagTable::new();
         Self {
@@ -71,6 +74,7 @@ impl KeyVersionTable {
             reader_leases,
             windows,
             flush: key_prefixes.take(FLUSH),
+            log,
             keys: TagTable::new(),
             rewritten_keys: TagTable::new(),
             key_prefixes,
@@ -143,12 +147,16 @@ impl KeyVersionTable {
                 if !matches!(written, Written::Rewritten(_)) {
                     matters |= self.rewritten_keys.bump(&key, number);
                 }
+                if matters {
+                    self.log.add(&key);
+                }
                 matters |= self.key_prefixes.bump(name_prefix(&key), number);
             }
             Written::Prefix(prefix) => {
                 let prefix = without_version(prefix);
                 self.keys.bump_all(|key| covers(&prefix, key), number);
                 self.rewritten_keys.bump_all(|key| covers(&prefix, key), number);
+                self.log.add_unknown();
                 self.key_prefixes.bump(name_prefix(&prefix), number);
                 // A prefix of one segment has the empty `name_prefix`, but is itself that of its keys.
                 self.key_prefixes.bump(&prefix, number);

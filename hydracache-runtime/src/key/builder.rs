@@ -32,6 +32,9 @@ impl CacheKeyBuilder {
     pub fn segment(mut self, value: impl KeySegment) -> Self {
         if self.begun {
             self.text.push(':');
+        } else {
+            // Most keys then need one allocation.
+            self.text.reserve(32);
         }
         self.begun = true;
         let mut out = SegmentWriter::heap(&mut self.text);

@@ -11,6 +11,7 @@ use unicode_normalization::UnicodeNormalization as _;
 use unicode_normalization::char::is_combining_mark;
 use xxhash_rust::xxh3::xxh3_64;
 
+use super::bytes::{find_byte, has_byte};
 use super::percent::with_plain_separators;
 use super::reserved::Reserved;
 use super::versions::without_version;
@@ -43,9 +44,15 @@ impl Hash for HasCaseVariants {
 
 /// The id in a key, with small ASCII letters. With `keeps_i`, an `I` stays, because its small letter is `ı`
 /// in Turkish.
-pub(super) fn in_key(id: &str, keeps_i: bool) -> String {
-    let small = id.chars().map(|c| if keeps_i && c == 'I' { c } else { c.to_ascii_lowercase() });
-    with_escapes(&small.collect::<String>())
+pub(super) fn in_key(mut id: String, keeps_i: bool) -> String {
+    let mut start = 0;
+    while start < id.len() {
+        let next_i = if keeps_i { find_byte(&id[start..], b'I') } else { None };
+        let end = next_i.map_or(id.len(), |at| start + at);
+        id[start..end].make_ascii_lowercase();
+        start = end + 1;
+    }
+    if has_byte(&id, b'%') { with_escapes(&id) } else { id }
 }
 
 /// The id in a tag: without case, accents, invisible characters and spaces at its end.

@@ -70,7 +70,7 @@ fn write_numbers<T: Word>(numbers: &[T], out: &mut SegmentWriter<'_>) {
             out.raw_element(itoa::Buffer::new().format(number));
         }
     };
-    out.long_list(T::LIST, || fingerprint::of_numbers(numbers, T::word), elements);
+    out.long_list(T::LIST, || fingerprint::of_list(numbers, |number| number.word().to_le_bytes()), elements);
 }
 
 /// As [`write_numbers`], with the text of each byte from a table.

@@ -20,6 +20,7 @@ impl Problem {
                 | ProblemKind::ExpiresWhileLoading
                 | ProblemKind::WaitTimeout
                 | ProblemKind::MostlyHidden
+                | ProblemKind::ManyCaches
                 | ProblemKind::LongWrite
         )
     }

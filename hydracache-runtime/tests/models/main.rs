@@ -41,6 +41,7 @@ mod flights;
 mod hiding;
 mod hot_caches;
 mod intents;
+mod many_tags;
 mod nested;
 mod private;
 mod recursions;

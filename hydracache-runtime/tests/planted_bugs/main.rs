@@ -94,6 +94,8 @@ fn every_bug_has_a_test() {
             | PlantedBug::WaiterTakesHidden
             // Threads rarely meet in the short windows of these bugs. Models detect them.
             | PlantedBug::MarkedBeforeVersion
+            | PlantedBug::LogHasNoGaps
+            | PlantedBug::LogEndAfterCheck
             | PlantedBug::WindowClosesEarly
             | PlantedBug::ShownAfterRemoval
             | PlantedBug::SilentConcurrentLoad

@@ -5,7 +5,7 @@ use super::cases::measured_function;
 use super::context::CONTEXT;
 use super::libraries::MEMOIZE;
 use super::{CHILD, sample_in_child};
-use crate::rows::limits::{Limited, count_in};
+use crate::valgrind::{Limited, count_in};
 
 /// A column, a line, and the most instructions that one operation may take.
 const LIMITS: [(&str, &str, u64); 6] = [

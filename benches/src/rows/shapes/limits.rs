@@ -2,7 +2,7 @@
 
 use super::case::{Who, measured_function};
 use super::{CASES, install};
-use crate::rows::limits::{Limited, count_in};
+use crate::valgrind::{Limited, count_in};
 
 /// Internal option: run one round of a line as a child process under valgrind.
 pub(crate) const CHILD: &str = "count-shape";

@@ -14,6 +14,10 @@ crate::__planted_bugs! {
     NoStampCheck,
     /// The version of a tag that is used again has forgotten the tag's earlier invalidations.
     NoFloor,
+    /// A reader of the log of changes takes any slot for the one that it wants.
+    LogHasNoGaps,
+    /// A check of many names counts for the changes that were logged while it ran.
+    LogEndAfterCheck,
     /// A caller that joins a load checks its tags only up to the time it joined.
     JoinerChecksArrival,
     /// A fill ignores its token and stores the value as if it had just been read.

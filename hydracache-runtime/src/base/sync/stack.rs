@@ -26,6 +26,10 @@ const PORTION: usize = 2 << 20;
 /// An endless recursion overflows the last stack instead of taking all memory.
 const MAX_PORTIONS: usize = 512;
 
+/// The portions that a cycle may take, unless its thread has more stack. With the claims of its levels, that
+/// is less than 100 MB.
+const PORTIONS_OF_CYCLE: usize = 24;
+
 /// What a loader on a segment gets if the stack of its thread has no known limit.
 const UNLIMITED_STACK: usize = 1 << 30;
 
@@ -110,9 +114,15 @@ pub(crate) fn grow_stack<R>(loader: impl FnOnce() -> R) -> R {
     result.expect("the loader has run")
 }
 
-/// Whether a recursion of this many levels would overflow the thread without the cache, or is about to
-/// overflow the stack that nested loads have.
-pub(crate) fn is_exhausted_by(levels: u32) -> bool {
+/// How many portions of segments the loads around this call use.
+#[inline]
+pub(crate) fn portions() -> u16 {
+    NESTING.get().map_or(0, |nesting| u16::try_from(nesting.portions).unwrap_or(u16::MAX))
+}
+
+/// Whether a cycle of this many levels would overflow the thread without the cache, has `taken` too many
+/// portions, or is about to overflow the stack that nested loads have.
+pub(crate) fn is_exhausted_by(levels: u32, taken: u16) -> bool {
     if cfg!(any(hydracache_shuttle, miri)) {
         return true;
     }
@@ -129,8 +139,9 @@ pub(crate) fn is_exhausted_by(levels: u32) -> bool {
         // The loads still fit on the thread, so the recursion would also fit there without the cache.
         return false;
     }
-    let levels_without_cache = thread_stack::below(outermost).unwrap_or(USUAL_STACK) / SMALLEST_FRAME;
-    levels as usize > levels_without_cache
+    let of_thread = thread_stack::below(outermost).unwrap_or(USUAL_STACK);
+    levels as usize > of_thread / SMALLEST_FRAME
+        || usize::from(taken) > PORTIONS_OF_CYCLE.max(of_thread / PORTION)
 }
 
 /// Decides whether a loader runs on the current stack. For the outermost loader, it also begins the nesting.

@@ -236,12 +236,15 @@ impl Watcher {
                 return Poll::Pending;
             }
             drop(wakers);
-            let repeats_until_parked = if is_same_task { POLLS } else { delays_until_parked() };
+            // A timer wakes the waiter from another thread, which lets it overtake the tasks that are queued
+            // in tokio. So after its delays it yields once, and a load that is merely queued gets its turn.
+            let delays = delays_until_parked();
+            let repeats_until_parked = if is_same_task { POLLS } else { delays + 1 };
             if self.repeats >= repeats_until_parked {
                 break;
             }
-            if is_same_task && !was_polled {
-                // Yield, so that the task gets another chance to poll the load.
+            let yields = if is_same_task { !was_polled } else { self.repeats == delays };
+            if yields {
                 context.waker().wake_by_ref();
                 return Poll::Pending;
             }

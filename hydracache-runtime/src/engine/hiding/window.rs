@@ -27,9 +27,9 @@ impl Window {
         Self { targets, place, caches: SmallVec::new(), adopters }
     }
 
-    /// Hides the targets in this cache too.
+    /// Hides the targets in this cache too. Call it once for each cache.
     pub(crate) fn open_in(&mut self, cache: &Arc<Engine>) {
-        if self.caches.iter().any(|known| Arc::ptr_eq(known, cache)) || planted(PlantedBug::NothingIsHidden) {
+        if planted(PlantedBug::NothingIsHidden) {
             return;
         }
         let is_reported_here = self.caches.is_empty();

@@ -2,7 +2,7 @@
 //!
 //! A loader that asks for its own key does not wait, but loads the key once more, see `deadlock.rs`. That
 //! may be a retry which ends, so it is an error only at a depth that the function would not survive without
-//! the cache.
+//! the cache, or that takes far more stack than its thread has.
 
 use std::collections::HashSet;
 
@@ -21,7 +21,10 @@ impl Depth {
     /// Whether the levels below `start` are too many.
     fn is_endless_since(self, start: Self) -> bool {
         self.waiting_levels - start.waiting_levels > MAX_WAITING_LEVELS
-            || stack::is_exhausted_by(self.levels - start.levels)
+            || stack::is_exhausted_by(
+                self.levels - start.levels,
+                self.portions.saturating_sub(start.portions),
+            )
     }
 }
 

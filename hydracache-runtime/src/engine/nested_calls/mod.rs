@@ -55,6 +55,7 @@ impl Engine {
             self.config.lease.as_ref(),
             Arc::clone(&self.reader_leases),
             Arc::clone(&self.windows) as _,
+            Arc::clone(&self.validity.tags.log),
         );
         self.version_table.get_or_init(|| Arc::new(version_table))
     }

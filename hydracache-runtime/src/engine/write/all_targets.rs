@@ -1,12 +1,12 @@
 //! Invalidates all targets of a write as one: here, and in one message to the other processes.
 
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
-use std::ptr;
 
 use smallvec::SmallVec;
 
 use super::{TierReadPause, WriteKind};
 use crate::base::error::CacheResult;
+use crate::base::positions::Positions;
 use crate::engine::{AtomicInvalidation, Engine, Initiator};
 use crate::invalidation::CacheInvalidation;
 use crate::invalidation::receipt::WriteReceipt;
@@ -44,22 +44,21 @@ pub(super) fn write_all(
     targets: &[InCache<'_>],
     change_memory: &mut dyn FnMut(usize, InCache<'_>) -> CacheResult<()>,
 ) -> WriteReceipt {
-    let targets = targets.iter().enumerate().filter(|(_, (engine, what, _))| !engine.is_needless(what));
+    let is_needed = |(_, (engine, what, _)): &(_, &InCache<'_>)| !engine.is_needless(what);
+    let targets: SmallVec<[_; 4]> = targets.iter().enumerate().filter(is_needed).collect();
     // A load that begins between two targets could read an entry that has not had its turn. While this guard
     // lives, such a load stores nothing.
     let _atomic =
-        AtomicInvalidation::new(targets.clone().map(|(_, (engine, what, _))| (&engine.invalidating, *what)));
+        AtomicInvalidation::new(targets.iter().map(|(_, (engine, what, _))| (&engine.invalidating, *what)));
     let mut messages = SmallVec::<[Message<'_>; 1]>::new();
+    let mut positions = Positions::default();
     let mut local = Ok(());
     let mut panicked = None;
     for (position, &(engine, what, by)) in targets {
-        let at = match messages.iter().position(|known| ptr::eq(known.engine, engine)) {
-            Some(at) => at,
-            None => {
-                messages.push(Message { engine, _pause: engine.pause_tier_reads(), outdated: Vec::new() });
-                messages.len() - 1
-            }
-        };
+        let (at, is_new) = positions.of(engine);
+        if is_new {
+            messages.push(Message { engine, _pause: engine.pause_tier_reads(), outdated: Vec::new() });
+        }
         let applied = match catch_unwind(AssertUnwindSafe(|| change_memory(position, (engine, what, by)))) {
             Ok(applied) => applied,
             // The source has changed all the same, so the other targets and processes must still hear of it.

@@ -16,7 +16,6 @@ pub(crate) fn add(sealed: &[u8], note: &[u8]) -> Option<Bytes> {
     }
     payload.encodings.push(Encoding { codec: NOTE, bytes: note });
     let write = |out: &mut Vec<u8>| {
-        out.reserve(sealed.len() + note.len());
         payload.write(out);
         Ok(())
     };

@@ -63,6 +63,8 @@ impl<'a> Payload<'a> {
 
     /// Appends the payload in format 2. The outline comes last, because readers look for it only there.
     pub(super) fn write(&self, out: &mut Vec<u8>) {
+        // Each part has a head of nine bytes. The shape and the outline take 25 together.
+        out.reserve(self.encodings.iter().map(|encoding| 9 + encoding.bytes.len()).sum::<usize>() + 25);
         out.extend(self.shape.iter().flat_map(|shape| shape.to_le_bytes()));
         let outline = self.outline.map(u64::to_le_bytes);
         let outline = outline.as_ref().map(|bytes| Encoding { codec: OUTLINE, bytes });

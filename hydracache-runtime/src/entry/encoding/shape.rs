@@ -8,10 +8,12 @@
 //! therefore know from elsewhere how many numbers there are in such lists.
 
 use std::cell::{Cell, RefCell};
+use std::sync::LazyLock;
 
-use serde::ser::{self, Serialize};
+use serde::ser::{self, Serialize, SerializeSeq as _};
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
+use super::byte_list::ByteList;
 use super::codec::CodecError;
 use super::limited::{Exceeded, MAX_DEPTH};
 use super::numbers::LONG;
@@ -28,6 +30,15 @@ pub(super) fn with_outline(value: &dyn erased_serde::Serialize) -> Result<(u64, 
     // Hashing the shape also counts the numbers, which the outline needs.
     let shape = lists.hash(value)?;
     Ok((shape, outline(value, lists.numbers.get())))
+}
+
+/// As [`with_outline`], for the value that `list` stands for.
+pub(super) fn of_byte_list(list: ByteList<'_>) -> Result<(u64, Option<u64>), CodecError> {
+    let lists = Lists { is_byte_list: true, ..Lists::default() };
+    let shape = lists.hash(&list)?;
+    let skipping = Lists { is_byte_list: true, are_skipped: true, ..Lists::default() };
+    let outline = if lists.numbers.get() == 0 { None } else { Some(skipping.hash(&list)?) };
+    Ok((shape, outline))
 }
 
 /// The outline of a value that has this many `numbers` in long lists. Returns `None` if it has none, or if
@@ -80,6 +91,8 @@ pub(super) fn check(value: &dyn erased_serde::Serialize, written: u64) -> Result
 struct Lists {
     /// The walk leaves each long list after its first number, as for the outline.
     are_skipped: bool,
+    /// The value is a [`ByteList`].
+    is_byte_list: bool,
     /// How many numbers the long lists have had so far.
     numbers: Cell<usize>,
     /// The kind and the depth of the latest number.
@@ -235,7 +248,22 @@ impl<'a> ser::Serializer for Shape<'a> {
     }
 
     fn serialize_bytes(self, value: &[u8]) -> Hashed {
-        Ok(self.with("bytes").with(value).hash)
+        /// The hash of each byte as an element of a list.
+        static ELEMENTS: LazyLock<Vec<u64>> =
+            LazyLock::new(|| (0..=u8::MAX).map(|byte| of(&byte).expect("a number has a shape")).collect());
+
+        if !self.lists.is_byte_list {
+            return Ok(self.with("bytes").with(value).hash);
+        }
+        let mut list = self.serialize_seq(Some(value.len()))?;
+        if list.shape.lists.are_skipped {
+            value.iter().try_for_each(|byte| list.serialize_element(byte))?;
+        } else {
+            let hashes = &ELEMENTS[..=usize::from(u8::MAX)];
+            list.shape.unordered =
+                value.iter().map(|&byte| hashes[usize::from(byte)]).fold(0, u64::wrapping_add);
+        }
+        list.end()
     }
 
     fn serialize_none(self) -> Hashed {
@@ -364,7 +392,8 @@ impl ser::SerializeSeq for List<'_> {
             }
         };
         let first_kind = *self.kind.get_or_insert(kind);
-        if kind != first_kind {
+        // Comparing the addresses spares nearly all numbers a call of `memcmp`.
+        if !std::ptr::eq(kind, first_kind) && kind != first_kind {
             self.numbers = 0;
         } else if lists.are_skipped {
             return Err(self.skip(kind));

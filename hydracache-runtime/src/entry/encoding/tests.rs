@@ -86,3 +86,38 @@ fn a_list_that_only_begins_with_a_number_is_compared_whole() {
     assert_eq!(read_as(&mixed, &PostcardCodec).as_ref(), Some(&mixed));
     assert_eq!(read_as::<(Vec<Mixed<u32>>, Vec<u8>)>(&mixed, &PostcardCodec), None);
 }
+
+#[test]
+fn a_list_of_bytes_is_stored_as_if_it_were_written_byte_by_byte() {
+    fn assert_same<T: CacheValue>(value: T) {
+        /// The encoder does not know this type, and serde does not show it.
+        #[derive(Clone, Serialize, Deserialize)]
+        #[serde(transparent)]
+        struct Hidden<T>(T);
+
+        let hidden = Hidden(value.clone());
+        // Both types can then be read back.
+        drop(ValueFormat::encodable().enter(value.clone()));
+        drop(ValueFormat::encodable().enter(hidden.clone()));
+        assert!(ByteList::of(&value).is_some() && ByteList::of(&hidden).is_none());
+        for codec in CODECS {
+            let at_once = encode((&value, &value), "list", codec, 0).unwrap();
+            assert_eq!(at_once, encode((&hidden, &hidden), "list", codec, 0).unwrap(), "{codec:?}");
+        }
+    }
+    for length in [0, 1, numbers::LONG - 1, numbers::LONG, 1_000] {
+        let bytes: Vec<u8> = (0..=u8::MAX).rev().cycle().take(length).collect();
+        assert_same(Some(bytes.clone()));
+        assert_same(bytes.clone().into_boxed_slice());
+        assert_same(bytes);
+    }
+}
+
+/// Other processes and releases must get the same bytes.
+#[test]
+fn the_bytes_of_a_long_list_never_change() {
+    let bytes: Vec<u8> = (0..=u8::MAX).collect();
+    drop(ValueFormat::encodable().enter(bytes.clone()));
+    let stored = encode((&bytes, &bytes), "alloc::vec::Vec<u8>", &PostcardCodec, 0).unwrap();
+    assert_eq!(hex::encode(&stored[..28]), "4843017f2ffdd4d1952ba03107abd6f8ed7be9e5f3a113204840768a");
+}

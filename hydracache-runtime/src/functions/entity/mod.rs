@@ -90,12 +90,7 @@ pub trait CacheEntity {
 
     /// The tag of the value with this id.
     fn entity_tag(id: &Self::Id) -> String {
-        let tag = if Self::IGNORE_CASE {
-            Tag::entity(Self::ENTITY, EntityId(id))
-        } else {
-            Tag::entity(Self::ENTITY, id)
-        };
-        tag.as_str().to_owned()
+        usual_tag::<Self>(id).as_str().to_owned()
     }
 
     /// The tag of all values, if [`COLLECTION`](Self::COLLECTION) is set.
@@ -110,7 +105,21 @@ pub trait CacheEntity {
 
     /// All tags of this value: its id, its collection, and the additional tags of the derive.
     fn cache_tags(&self) -> TagSet {
-        tags_of_id_and_collection(self)
+        let of_id = self.cache_id().into_iter().flat_map(tags_of_id::<Self>);
+        let all = of_id.chain(Self::collection_tag().map(Tag::from)).chain(self.additional_tags());
+        all.fold(TagSet::new(), TagSet::tag)
+    }
+
+    /// Whether the three methods that return tags are certainly the provided ones. A list of rows then needs
+    /// no strings for them.
+    #[doc(hidden)]
+    const IS_DERIVED: bool = false;
+
+    /// The tenant and the `tags` of the derive.
+    #[doc(hidden)]
+    #[inline]
+    fn additional_tags(&self) -> TagSet {
+        TagSet::new()
     }
 
     /// Passes the fields that may hold entities to `walk`. Without an entity, passes their types.
@@ -128,6 +137,7 @@ impl<E: CacheEntity> CacheEntity for Box<E> {
     const ID_COLUMN: Option<&'static str> = E::ID_COLUMN;
     const TENANT_COLUMN: Option<&'static str> = E::TENANT_COLUMN;
     const IGNORE_CASE: bool = E::IGNORE_CASE;
+    const IS_DERIVED: bool = E::IS_DERIVED;
 
     fn entity_key(id: &E::Id) -> CacheKey {
         E::entity_key(id)
@@ -149,25 +159,40 @@ impl<E: CacheEntity> CacheEntity for Box<E> {
         E::cache_tags(self)
     }
 
+    fn additional_tags(&self) -> TagSet {
+        E::additional_tags(self)
+    }
+
     fn visit_fields<'a>(entity: Option<&'a Self>, walk: &mut Walk<'a>) {
         E::visit_fields(entity.map(|boxed| &**boxed), walk);
     }
 }
 
+#[inline]
+fn usual_tag<T: CacheEntity + ?Sized>(id: &T::Id) -> Tag {
+    if T::IGNORE_CASE { Tag::entity(T::ENTITY, EntityId(id)) } else { Tag::entity(T::ENTITY, id) }
+}
+
 /// The tag of an id. If the entity ignores case, also the tags of its case variants.
 #[doc(hidden)]
 pub fn tags_of_id<T: CacheEntity + ?Sized>(id: &T::Id) -> impl Iterator<Item = Tag> + use<T> {
-    let own = Tag::from(T::entity_tag(id));
+    let own = if T::IS_DERIVED { usual_tag::<T>(id) } else { Tag::from(T::entity_tag(id)) };
     let mut others = if T::IGNORE_CASE { Tag::all_of_entity(T::ENTITY, EntityId(id)) } else { Vec::new() };
     others.retain(|other| *other != own);
     std::iter::once(own).chain(others)
 }
 
-/// The tags of the id and the collection.
-#[doc(hidden)]
-pub fn tags_of_id_and_collection<T: CacheEntity + ?Sized>(entity: &T) -> TagSet {
-    let of_id = entity.cache_id().into_iter().flat_map(tags_of_id::<T>);
-    of_id.chain(T::collection_tag().map(Tag::from)).fold(TagSet::new(), TagSet::tag)
+/// Appends the tags of a row. That of its collection may be left out, because a list needs it only once.
+fn push_tags_of_row<T: CacheEntity + ?Sized>(row: &T, tags: &mut Vec<Tag>) {
+    if !T::IS_DERIVED {
+        return tags.extend(row.cache_tags());
+    }
+    match row.cache_id() {
+        Some(id) if T::IGNORE_CASE => tags.extend(tags_of_id::<T>(id)),
+        Some(id) => tags.push(usual_tag::<T>(id)),
+        None => {}
+    }
+    tags.extend(row.additional_tags());
 }
 
 /// Describes a type with `#[derive(HydraCacheEntity)]`.

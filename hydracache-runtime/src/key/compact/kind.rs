@@ -54,7 +54,10 @@ impl Kind {
     pub(super) const EARLIER: Self = Self(31);
     /// An empty string. Longer ones follow, up to [`MAX_TEXT`](super::MAX_TEXT).
     pub(super) const TEXT: u8 = 32;
-    /// The first kind after those of strings.
+    /// Tells the next list from a slice with the same values: it is a set or a map, whose text is sorted, or
+    /// its fingerprint is that of UUIDs. This is the first kind after those of strings.
+    pub(in crate::key) const OTHER_LIST: Self = Self(121);
+    #[cfg(feature = "jiff")]
     pub(in crate::key) const TIMESTAMP_OF_JIFF: Self = Self(122);
     #[cfg(feature = "jiff")]
     pub(in crate::key) const DURATION_OF_JIFF: Self = Self(123);

@@ -4,7 +4,8 @@
 //! those of an earlier one. Each value has a kind, and strings also have a length. So the same compact key
 //! always means the same string key, whatever the types of the values are.
 //!
-//! A long string or list of integers takes two words: see `fingerprint.rs`.
+//! A long string or list of integers takes two words: see `fingerprint.rs`. A key that runs out of words is
+//! *folded*: all that it has so far becomes one fingerprint, and further values follow that.
 
 #![allow(clippy::inline_always, reason = "a hit computes the constant parts of its key at compile time")]
 
@@ -30,18 +31,19 @@ const HEAD: usize = 3;
 /// The number of values whose kinds share a word.
 const VALUES: u32 = 8;
 
-/// The most elements of a list in a compact key. Each takes three values, so few longer lists would fit.
+/// A longer list of integers or ids takes one fingerprint, which is faster than a value for each element.
 pub(super) const MAX_ELEMENTS: usize = 8;
 
 /// The longest text in a compact key, in bytes.
 const MAX_TEXT: usize = 8 * WORDS;
 
-/// A longer text has a fingerprint. The key of a shorter one rarely needs a digest, so the store finds it
-/// fast.
-const LONG_TEXT: usize = 896;
+/// The number of words in a fingerprint.
+const FINGERPRINT: usize = 2;
 
-/// The kinds of a key with more values or longer ones than fit. It equals no complete key, not even its own
-/// begin.
+/// The first kinds of a folded key. No word has the place that they name.
+const FOLDED: u64 = Kind::EARLIER.0 as u64 | 0xFF << 8;
+
+/// The kinds of a manual key that is too long for a compact form. It equals no complete key.
 const TOO_LONG: u64 = u64::MAX;
 
 /// The kinds of a key whose only value is a number.
@@ -49,10 +51,8 @@ const ONLY_NUMBER: u64 = Kind::NUMBER.0 as u64 | Kind::LAST;
 
 const _: () = assert!((WORDS - HEAD).is_multiple_of(2), "the hash takes the words after the head in pairs");
 
-const _: () = assert!(
-    MAX_TEXT + (Kind::TEXT as usize) < Kind::TIMESTAMP_OF_JIFF.0 as usize,
-    "each length has its own kind"
-);
+const _: () =
+    assert!(MAX_TEXT + (Kind::TEXT as usize) < Kind::OTHER_LIST.0 as usize, "each length has its own kind");
 
 /// The values of a key. Only those of the same function in the same runtime can be compared, because the
 /// constant parts of a key are left out.
@@ -74,7 +74,7 @@ impl fmt::Debug for CompactKey {
     }
 }
 
-/// How far a key is written. Each value that fits changes it.
+/// How far a key is written. Each value changes it, unless a fold happens to end at the same place.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Position {
     values: u32,
@@ -97,16 +97,19 @@ impl CompactKey {
     #[inline]
     pub(crate) fn of_text(text: &str) -> Self {
         let mut key = Self::default();
-        key.push_text_inline(text);
+        if text.len() <= MAX_TEXT {
+            key.push_short_text(text.as_bytes());
+        } else {
+            key.kinds = TOO_LONG;
+        }
         key
     }
 
     /// Adds a value.
     #[inline(always)]
     pub(super) fn push<const N: usize>(&mut self, kind: Kind, words: [u64; N]) {
-        let begin = self.next_word();
-        let fits = self.begin_value(kind.0, N);
-        if fits && let Some(places) = self.words.get_mut(begin..begin + N) {
+        let begin = self.begin_value(kind.0, N);
+        if let Some(places) = self.words.get_mut(begin..begin + N) {
             places.copy_from_slice(&words);
         }
     }
@@ -114,40 +117,27 @@ impl CompactKey {
     /// Adds a string.
     #[inline]
     pub(crate) fn push_text(&mut self, text: &str) {
-        if text.len() > LONG_TEXT {
+        // Any text but the first must fit behind the fingerprint of a fold.
+        let room = if self.values == 0 { MAX_TEXT } else { MAX_TEXT - 8 * FINGERPRINT };
+        if text.len() > room {
             self.push_long_text(text);
         } else {
-            self.push_text_inline(text);
+            self.push_short_text(text.as_bytes());
         }
     }
 
     #[cold]
     #[inline(never)]
     fn push_long_text(&mut self, text: &str) {
-        self.push_fingerprint(Kind::LONG_TEXT, || fingerprint::of_bytes(text.as_bytes()));
+        self.push(Kind::LONG_TEXT, fingerprint::of_bytes(text.as_bytes()));
     }
 
-    /// Adds a long value, unless the key is incomplete anyway.
-    pub(super) fn push_fingerprint(&mut self, kind: Kind, fingerprint: impl FnOnce() -> [u64; 2]) {
-        if self.kinds != TOO_LONG {
-            self.push(kind, fingerprint());
-        }
-    }
-
-    /// Adds the bytes of a string as words, or gives up if there are too many. This is always inlined,
-    /// because the compiler can compute most of it for a key that is still empty.
+    /// Adds at most [`MAX_TEXT`] bytes as words. This is always inlined, because the compiler can compute
+    /// most of it for a key that is still empty.
     #[inline(always)]
-    fn push_text_inline(&mut self, text: &str) {
-        let bytes = text.as_bytes();
-        let length = match u8::try_from(bytes.len()) {
-            Ok(length) if usize::from(length) <= MAX_TEXT => length,
-            _ => return self.give_up(),
-        };
-        let begin = self.next_word();
-        let fits = self.begin_value(Kind::TEXT + length, bytes.len().div_ceil(8));
-        if !fits {
-            return;
-        }
+    fn push_short_text(&mut self, bytes: &[u8]) {
+        #[allow(clippy::cast_possible_truncation, reason = "the text is short")]
+        let begin = self.begin_value(Kind::TEXT + bytes.len() as u8, bytes.len().div_ceil(8));
         let (whole, rest) = bytes.as_chunks::<8>();
         let (words, after) = self.words[begin..].split_at_mut(whole.len());
         for (word, bytes) in words.iter_mut().zip(whole) {
@@ -163,12 +153,6 @@ impl CompactKey {
                 None => short_text(bytes),
             };
         }
-    }
-
-    /// Marks the key as incomplete.
-    #[inline(always)]
-    pub(super) fn give_up(&mut self) {
-        self.kinds = TOO_LONG;
     }
 
     /// Ends a segment that began at the position `before`.
@@ -236,11 +220,10 @@ impl CompactKey {
         if self.used <= HEAD { None } else { self.words.last_chunk() }
     }
 
-    /// Where the next value begins. If the kinds are full, they move to a word first.
+    /// Counts a value with this many words, and makes room for it. Returns where it begins.
     #[inline(always)]
-    fn next_word(&mut self) -> usize {
+    fn begin_value(&mut self, kind: u8, words: usize) -> usize {
         if self.values == VALUES
-            && self.kinds != TOO_LONG
             && let Some(word) = self.words.get_mut(self.used)
         {
             *word = self.kinds;
@@ -249,21 +232,24 @@ impl CompactKey {
             self.values = 2;
             self.used += 1;
         }
-        self.used
+        if self.values == VALUES || self.used + words > WORDS {
+            self.fold();
+        }
+        let begin = self.used;
+        self.kinds |= u64::from(kind) << (8 * self.values);
+        self.values += 1;
+        self.used += words;
+        begin
     }
 
-    /// Counts a value with this many words. Returns whether it fits.
-    #[inline(always)]
-    fn begin_value(&mut self, kind: u8, words: usize) -> bool {
-        let fits = self.values < VALUES && self.used + words <= WORDS;
-        if fits {
-            self.kinds |= u64::from(kind) << (8 * self.values);
-            self.values += 1;
-            self.used += words;
-        } else {
-            self.give_up();
-        }
-        fits
+    /// Replaces all values by their fingerprint, which takes the first words.
+    #[cold]
+    #[inline(never)]
+    fn fold(&mut self) {
+        let mut all = [self.kinds; WORDS + 1];
+        all[..WORDS].copy_from_slice(&self.words);
+        *self = Self { kinds: FOLDED, words: [0; WORDS], used: FINGERPRINT, values: 2 };
+        self.words[..FINGERPRINT].copy_from_slice(&fingerprint::of_full_key(all));
     }
 }
 

@@ -1,6 +1,6 @@
 //! Equal compact keys mean equal string keys.
 
-use std::collections::{HashMap, HashSet, VecDeque};
+use std::collections::{BTreeSet, HashMap, HashSet, VecDeque};
 use std::net::{Ipv4Addr, SocketAddrV4};
 use std::time::Duration;
 
@@ -18,10 +18,11 @@ impl KeySegment for Segment {
     }
 }
 
-/// What decides whether two keys are equal. `None` for a key that does not fit.
-fn compact(key: &KeyBuf) -> Option<(u64, Vec<u64>)> {
+/// What decides whether two keys are equal.
+fn compact(key: &KeyBuf) -> (u64, Vec<u64>) {
     let key = key.compact();
-    key.parts().is_complete().then(|| (key.head().kinds, key.words.to_vec()))
+    assert!(key.parts().is_complete());
+    (key.head().kinds, key.words.to_vec())
 }
 
 #[test]
@@ -65,8 +66,7 @@ fn keys_with_the_same_compact_form_have_the_same_text() {
             key.push_segment(first);
             key.push_raw(":");
             key.push_segment(second);
-            let compact = compact(&key).expect("short keys fit");
-            let text = texts.entry(compact).or_insert_with(|| key.as_str().to_owned());
+            let text = texts.entry(compact(&key)).or_insert_with(|| key.as_str().to_owned());
             assert_eq!(text, key.as_str());
         }
     }
@@ -83,10 +83,7 @@ fn keys_with_several_words_of_kinds_differ() {
         for choices in 0..1_usize << length {
             let mut key = KeyBuf::only_compact();
             key.push_segment(&Segment((0..length).map(|at| values[choices >> at & 1]).collect()));
-            match compact(&key) {
-                Some(compact) => assert!(seen.insert(compact), "{length} values: {choices:b}"),
-                None => assert!(choices.count_ones() > 9, "{length} values: {choices:b}"),
-            }
+            assert!(seen.insert(compact(&key)), "{length} values: {choices:b}");
         }
     }
 }
@@ -105,7 +102,7 @@ fn sets_have_the_same_compact_form_with_and_without_text() {
 }
 
 #[test]
-fn a_key_that_does_not_fit_differs_from_its_begin() {
+fn a_long_key_differs_from_its_begin() {
     let (short, long): (Value, Value) =
         (|out| "a".write_segment(out), |out| "b".repeat(99).write_segment(out));
     let [begin, whole] = [vec![short], vec![short, long]].map(|values| {
@@ -126,19 +123,53 @@ fn both_ways_to_write_a_text_agree() {
 }
 
 #[test]
-fn texts_fit_up_to_88_bytes() {
+fn texts_of_each_length_differ_wherever_they_begin() {
     let text = "0123456789".repeat(10);
-    let mut seen = HashMap::new();
-    for length in 0..=text.len() {
-        let mut key = KeyBuf::only_compact();
-        key.push_segment(&text[..length]);
-        assert_eq!(key.as_str(), "", "only the compact form was asked for");
-        let compact = compact(&key);
-        assert_eq!(compact.is_some(), length <= 88, "{length}");
-        if let Some(other) = compact.and_then(|compact| seen.insert(compact, length)) {
-            panic!("texts of {other} and {length} bytes are equal");
+    let mut seen = HashSet::new();
+    for numbers_before in 0..12 {
+        for length in 0..=text.len() {
+            let mut key = KeyBuf::only_compact();
+            (0..numbers_before).for_each(|_| key.push_segment(&0_u8));
+            key.push_segment(&text[..length]);
+            assert_eq!(key.as_str(), "", "only the compact form was asked for");
+            assert!(seen.insert(compact(&key)), "{length} bytes after {numbers_before} numbers");
         }
     }
+}
+
+#[test]
+fn a_folded_key_depends_on_each_value_and_on_their_number() {
+    let mut seen = HashSet::new();
+    for length in 0..70 {
+        for changed in 0..=length {
+            let numbers: VecDeque<_> = (0..length).map(|at| u64::from(at == changed)).collect();
+            assert!(seen.insert(both_forms(&numbers).0), "{changed} of {length}");
+            let words: Vec<_> = numbers.iter().map(|number| format!("{number:020}")).collect();
+            assert!(length == 0 || seen.insert(both_forms(words).0), "{changed} of {length}");
+        }
+    }
+}
+
+#[test]
+fn equal_hash_sets_have_one_compact_form() {
+    let forms: HashSet<_> = (0..20).map(|_| both_forms((0..30_u64).collect::<HashSet<_>>())).collect();
+    assert_eq!(forms.len(), 1);
+}
+
+#[test]
+fn a_set_differs_from_the_list_of_its_members() {
+    let (of_set, sorted) = both_forms(BTreeSet::from(["aa", "b"]));
+    let (of_list, in_order) = both_forms(["aa", "b"]);
+    assert!(sorted != in_order && of_set != of_list);
+}
+
+#[cfg(feature = "uuid")]
+#[test]
+fn many_uuids_have_the_text_of_any_other_list() {
+    let ids: Vec<_> = (0..100).map(uuid::Uuid::from_u128).collect();
+    let (compact, text) = both_forms(&ids);
+    assert_eq!(text, both_forms(VecDeque::from(ids.clone())).1);
+    assert_ne!(compact, both_forms(&ids[1..]).0);
 }
 
 #[test]
@@ -153,13 +184,13 @@ fn the_compact_form_is_the_same_with_and_without_text() {
     assert_eq!(other.as_str(), "user:7%,a text of more than 24 bytes%,-3");
 }
 
-/// The compact form and the text of a value that fits.
+/// The compact form and the text of a value.
 fn both_forms(value: impl KeySegment) -> ((u64, Vec<u64>), String) {
     let (mut one, mut other) = (KeyBuf::only_compact(), KeyBuf::with_compact());
     one.push_segment(&value);
     other.push_segment(&value);
     assert_eq!((compact(&one), one.as_str()), (compact(&other), ""));
-    (compact(&one).expect("it has a fingerprint"), other.as_str().to_owned())
+    (compact(&one), other.as_str().to_owned())
 }
 
 #[test]
@@ -192,7 +223,6 @@ fn a_writer_shows_no_fingerprint() {
     let shown = |letter: &str| {
         let mut key = KeyBuf::only_compact();
         key.push_segment(&letter.repeat(1_000));
-        assert!(compact(&key).is_some());
         format!("{:?}", SegmentWriter::stack(&mut key))
     };
     assert_eq!(shown("a"), shown("b"));

@@ -23,17 +23,23 @@ pub(crate) fn is_simple(tag: &str) -> bool {
 }
 
 /// The form that other processes get. A stored form is returned unchanged.
+#[inline]
 pub(crate) fn stored(tag: &str) -> Cow<'_, str> {
     let tag = without_zones(tag);
     if tag.len() <= STORED_TAG_BYTES {
         return tag;
     }
+    Cow::Owned(shortened(&tag))
+}
+
+#[cold]
+fn shortened(tag: &str) -> String {
     // The digest is that of the plain form, so a template and `format!` still give the same tag.
-    let plain = plain(&tag);
+    let plain = plain(tag);
     if plain.len() <= STORED_TAG_BYTES {
-        Cow::Owned(plain.into_owned())
+        plain.into_owned()
     } else {
-        Cow::Owned(shorten(&plain, STORED_TAG_BYTES - SUFFIX_BYTES))
+        shorten(&plain, STORED_TAG_BYTES - SUFFIX_BYTES)
     }
 }
 
@@ -58,7 +64,7 @@ pub(crate) fn may_start_with(stored: &str, start: &str) -> bool {
 }
 
 pub(super) fn has_escapes(tag: &str) -> bool {
-    tag.as_bytes().windows(3).any(|bytes| matches!(bytes, b"%25" | b"%3A"))
+    has_byte(tag, b'%') && tag.as_bytes().windows(3).any(|bytes| matches!(bytes, b"%25" | b"%3A"))
 }
 
 /// A tag without escapes, also without those that appear when others are removed: a value may contain `%3A`

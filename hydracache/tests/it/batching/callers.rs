@@ -75,6 +75,26 @@ async fn a_runner_that_is_no_longer_polled_holds_nobody_up() {
     }
 }
 
+#[tokio::test]
+async fn a_runner_in_the_queue_of_a_busy_thread_keeps_its_members() {
+    let clock = hydracache::testing::ManualClock::new();
+    let runtime = runtime_over(hydracache::HydraCache::local().clock(clock.clone()).build());
+    let desk = Desk::default();
+    let call = |id| {
+        let desk = desk.clone();
+        tokio::spawn(runtime.scope(async move { rows::one(&desk, id).await }))
+    };
+    let calls = [call(1), call(2)];
+    // A timer wakes the member from another thread, while the runner is queued behind the other tasks.
+    let advance = move || clock.advance(std::time::Duration::from_millis(100));
+    tokio::spawn(async { std::thread::spawn(advance).join().unwrap() });
+    (0..500).for_each(|_| drop(tokio::spawn(async {})));
+    for call in calls {
+        assert!(matches!(call.await, Ok(Ok(Some(_)))));
+    }
+    assert_eq!(desk.asked(), [[1, 2]]);
+}
+
 #[cached(name = "batching.impatient", bulk = ids, batch, skip(desk), wait_timeout = "20ms")]
 async fn impatient(desk: &Desk, ids: &[u64]) -> Result<HashMap<u64, u64>, Failed> {
     query(desk, ids).await

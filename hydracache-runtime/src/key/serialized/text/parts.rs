@@ -2,21 +2,35 @@
 
 use serde::ser::{self, Serialize};
 
-use super::{Failure, Text, ToText, name};
+use super::{Failure, Maps, ToText, Written};
 
-/// The parts that were written so far.
+/// A value whose parts are being written.
 pub(super) struct Parts<'a> {
-    to_text: ToText<'a>,
-    /// The name of the type, or nothing.
-    name: String,
-    brackets: [char; 2],
+    out: &'a mut ToText,
+    /// Where its first part begins in the text.
+    start: usize,
+    /// The number of spans that belong to the values around it.
+    outer_spans: usize,
+    close: char,
     order: Order,
-    /// Each part, and in a map or a struct the value that belongs to it.
-    all: Vec<(String, String)>,
+}
+
+/// Where a part is in the text. In a map or a struct, the value that belongs to it follows until `end`.
+#[derive(Clone, Copy)]
+pub(super) struct Span {
+    start: usize,
+    end_of_key: usize,
+    end: usize,
+}
+
+impl Span {
+    fn key(self, text: &str) -> &[u8] {
+        &text.as_bytes()[self.start..self.end_of_key]
+    }
 }
 
 /// What the order of the parts means.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, PartialEq, Eq)]
 enum Order {
     /// Another order is another value.
     Counts,
@@ -26,64 +40,99 @@ enum Order {
 }
 
 impl<'a> Parts<'a> {
-    pub(super) fn list(to_text: ToText<'a>) -> Self {
-        Self { to_text, name: String::new(), brackets: ['[', ']'], order: Order::Counts, all: Vec::new() }
+    #[inline]
+    fn begin(out: &'a mut ToText, [open, close]: [char; 2], order: Order) -> Self {
+        out.text.push(open);
+        Self { start: out.text.len(), outer_spans: out.spans.len(), out, close, order }
     }
 
-    pub(super) fn set(to_text: ToText<'a>) -> Self {
-        Self { order: Order::Ignored, ..Self::list(to_text) }
+    pub(super) fn list(out: &'a mut ToText) -> Self {
+        Self::begin(out, ['[', ']'], Order::Counts)
     }
 
-    pub(super) fn tuple(to_text: ToText<'a>, name: String) -> Self {
-        Self { name, brackets: ['(', ')'], ..Self::list(to_text) }
+    pub(super) fn set(out: &'a mut ToText) -> Self {
+        Self::begin(out, ['[', ']'], Order::Ignored)
     }
 
-    pub(super) fn map(to_text: ToText<'a>, name: String) -> Self {
-        Self { name, brackets: ['{', '}'], ..Self::set(to_text) }
+    pub(super) fn tuple(out: &'a mut ToText) -> Self {
+        Self::begin(out, ['(', ')'], Order::Counts)
     }
 
-    pub(super) fn ordered_map(to_text: ToText<'a>) -> Self {
-        Self { order: Order::Variant, ..Self::map(to_text, String::new()) }
+    pub(super) fn map(out: &'a mut ToText) -> Self {
+        Self::begin(out, ['{', '}'], Order::Ignored)
     }
 
-    pub(super) fn add<T: Serialize + ?Sized>(&mut self, part: &T) -> Result<(), Failure> {
-        self.all.push((part.serialize(self.to_text)?, String::new()));
+    pub(super) fn ordered_map(out: &'a mut ToText) -> Self {
+        Self::begin(out, ['{', '}'], Order::Variant)
+    }
+
+    pub(super) fn add<T: Serialize + ?Sized>(&mut self, part: &T) -> Written {
+        self.add_with(|out| part.serialize(out))
+    }
+
+    #[inline]
+    fn add_with(&mut self, write: impl FnOnce(&mut ToText) -> Written) -> Written {
+        // No part has an empty text.
+        let is_first = self.out.text.len() == self.start;
+        let start = self.append((!is_first).then_some(','), write)?;
+        if self.order != Order::Counts {
+            let end = self.out.text.len();
+            self.out.spans.push(Span { start, end_of_key: end, end });
+        }
         Ok(())
     }
 
     /// Adds the value of the last part.
-    fn assign<T: Serialize + ?Sized>(&mut self, value: &T) -> Result<(), Failure> {
-        let (_, assigned) = self.all.last_mut().ok_or_else(|| ser::Error::custom("a value has no key"))?;
-        assigned.extend(["=", &value.serialize(self.to_text)?]);
+    fn assign<T: Serialize + ?Sized>(&mut self, value: &T) -> Written {
+        if self.out.spans.len() == self.outer_spans {
+            return Err(ser::Error::custom("a value has no key"));
+        }
+        self.append(Some('='), |out| value.serialize(out))?;
+        if let Some(last) = self.out.spans.last_mut() {
+            last.end = self.out.text.len();
+        }
         Ok(())
     }
 
-    /// Whether the parts must be sorted. Notes if an order is lost that way.
-    fn needs_sorting(&self) -> bool {
-        match (self.order, self.to_text) {
-            (Order::Counts, _) | (Order::Variant, ToText::InOrder) => false,
-            (Order::Ignored, _) => true,
-            (Order::Variant, ToText::Sorted { has_lost_order }) => {
-                let is_unsorted = !self.all.is_sorted_by_key(|(part, _)| part);
-                has_lost_order.set(has_lost_order.get() || is_unsorted);
-                is_unsorted
-            }
+    /// Returns where the text of `write` begins. After an error nothing stays, because a `Serialize` by hand
+    /// may go on.
+    #[inline]
+    fn append(
+        &mut self,
+        separator: Option<char>,
+        write: impl FnOnce(&mut ToText) -> Written,
+    ) -> Result<usize, Failure> {
+        let length = self.out.text.len();
+        let spans = self.out.spans.len();
+        if let Some(separator) = separator {
+            self.out.text.push(separator);
         }
+        let start = self.out.text.len();
+        write(self.out).map(|()| start).inspect_err(|_| {
+            self.out.text.truncate(length);
+            self.out.spans.truncate(spans);
+        })
     }
 
-    /// Joins the parts.
-    pub(super) fn finish(mut self) -> String {
-        if self.needs_sorting() {
+    /// Sorts the parts if their order does not count, and notes if an order is lost that way.
+    pub(super) fn finish(self) {
+        let ToText { text, spans, maps, has_lost_order } = self.out;
+        let own = &mut spans[self.outer_spans..];
+        let keeps_order = self.order == Order::Variant && *maps == Maps::InOrder;
+        if !keeps_order && !own.is_sorted_by_key(|span| span.key(text)) {
+            *has_lost_order |= self.order == Order::Variant;
             // The values of a repeated key keep their order, as in the query of a URL.
-            self.all.sort_by(|(one, _), (other, _)| one.cmp(other));
+            own.sort_by_key(|span| span.key(text));
+            let end = text.len();
+            for span in own {
+                text.extend_from_within(span.start..span.end);
+                text.push(',');
+            }
+            text.pop();
+            text.drain(self.start..end);
         }
-        let Self { name: mut text, brackets: [open, close], all, .. } = self;
-        text.push(open);
-        for (at, (part, value)) in all.iter().enumerate() {
-            text.extend([if at == 0 { "" } else { "," }, part, value]);
-        }
-        text.push(close);
-        text
+        spans.truncate(self.outer_spans);
+        text.push(self.close);
     }
 }
 
@@ -92,43 +141,47 @@ macro_rules! compound {
     ($($of_serde:ident),* => $methods:tt) => {$(compound!($of_serde $methods);)*};
     ($of_serde:ident { $($methods:tt)* }) => {
         impl ser::$of_serde for Parts<'_> {
-            type Ok = String;
+            type Ok = ();
             type Error = Failure;
 
             $($methods)*
 
-            fn end(self) -> Text {
-                Ok(self.finish())
+            fn end(self) -> Written {
+                self.finish();
+                Ok(())
             }
         }
     };
 }
 
 compound!(SerializeSeq, SerializeTuple => {
-    fn serialize_element<T: Serialize + ?Sized>(&mut self, element: &T) -> Result<(), Failure> {
+    fn serialize_element<T: Serialize + ?Sized>(&mut self, element: &T) -> Written {
         self.add(element)
     }
 });
 
 compound!(SerializeTupleStruct, SerializeTupleVariant => {
-    fn serialize_field<T: Serialize + ?Sized>(&mut self, field: &T) -> Result<(), Failure> {
+    fn serialize_field<T: Serialize + ?Sized>(&mut self, field: &T) -> Written {
         self.add(field)
     }
 });
 
 compound!(SerializeStruct, SerializeStructVariant => {
-    fn serialize_field<T: Serialize + ?Sized>(&mut self, field: &'static str, value: &T) -> Result<(), Failure> {
-        self.all.push((name(field), String::new()));
+    fn serialize_field<T: Serialize + ?Sized>(&mut self, field: &'static str, value: &T) -> Written {
+        self.add_with(|out| {
+            out.name(field);
+            Ok(())
+        })?;
         self.assign(value)
     }
 });
 
 compound!(SerializeMap {
-    fn serialize_key<T: Serialize + ?Sized>(&mut self, key: &T) -> Result<(), Failure> {
+    fn serialize_key<T: Serialize + ?Sized>(&mut self, key: &T) -> Written {
         self.add(key)
     }
 
-    fn serialize_value<T: Serialize + ?Sized>(&mut self, value: &T) -> Result<(), Failure> {
+    fn serialize_value<T: Serialize + ?Sized>(&mut self, value: &T) -> Written {
         self.assign(value)
     }
 });
