@@ -13,6 +13,7 @@ use hydracache::testing::{InMemoryTier, ManualClock};
 use hydracache::writes::CommitList;
 use tokio::sync::Semaphore;
 
+use crate::replicas_on_a_bus::deliver;
 use crate::support::{Down, isolated, isolated_sync, poll_once, runtime_over};
 
 /// `row` is what the source has at the moment.
@@ -325,12 +326,12 @@ async fn other_processes_pause_caching_after_an_abandoned_write() {
     let [writer, other] = [on_bus(), on_bus()].map(runtime_over);
     other.sync_scope(fill);
     writer.sync_scope(|| abandoned().now_or_never());
-    test_tools::wait::until("the invalidation arrives", async || {
-        other.sync_scope(|| pier::peek(1).is_none())
-    })
-    .await;
+    deliver(&writer, &other).await;
     assert_eq!(other.sync_scope(|| [read_all(1), read_all(2)]), [[1, 0, 1, 1, 1], [2, 0, 2, 2, 2]]);
     clock.advance(Duration::from_secs(10));
+    // The writer invalidates once more when its pause ends.
+    writer.default_cache().sweep();
+    deliver(&writer, &other).await;
     other.default_cache().sweep();
     assert_eq!(other.sync_scope(|| [pier(1, 3), pier(1, 4), crane(3), crane(4)]), [3; 4]);
 }

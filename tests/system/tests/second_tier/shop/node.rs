@@ -17,7 +17,8 @@ async fn gross(id: u64) -> u64 {
     tax(id).await
 }
 
-#[cached(name = "unchanged", tags = ["article:{id}"], loader)]
+// On a busy machine, a hedge would load a second time.
+#[cached(name = "unchanged", tags = ["article:{id}"], loader, hedge = false)]
 async fn unchanged(id: u64) -> u64 {
     SHARED_LOADS.fetch_add(1, Ordering::SeqCst);
     id
