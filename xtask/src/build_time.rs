@@ -3,6 +3,9 @@
 //! Each form of a function is compiled once with one function and once with many. The difference, less that
 //! of the same functions without a cache, is divided by the number of further functions. So the fixed cost of
 //! a library is not in it.
+//!
+//! `cargo check` also checks the functions of a handle that nobody calls. The linker keeps the audit, because
+//! `HYDRACACHE_AUDIT` can start it in any program.
 
 mod forms;
 pub(crate) mod memoize;

@@ -1,4 +1,6 @@
 //! What `batch` gains and costs, compared with the `DataLoader` of async-graphql and with single loads.
+//!
+//! Unlike with the `DataLoader`, each caller claims its key, and stores its value with a tag.
 
 use std::collections::HashMap;
 use std::convert::Infallible;

@@ -1,4 +1,7 @@
 //! What a second tier on the disk costs, compared with the disk store of `cached` and with plain files.
+//!
+//! Our miss claims its key for all processes, and writes a file. `cached` writes to one database, which only
+//! one process can open. Our first hit also reads three markers, and the metadata of two files.
 
 #![allow(clippy::unnecessary_wraps, reason = "the disk store of `cached` needs a `Result`")]
 

@@ -1,4 +1,7 @@
 //! A client that keeps its cache in a field, which is how most programs use moka.
+//!
+//! Each call copies the strings of its `receiver` into the key, and then hashes and compares them. A number
+//! is cheaper.
 
 use std::sync::Arc;
 use std::time::Duration;

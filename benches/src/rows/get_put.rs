@@ -1,4 +1,7 @@
 //! The workload of Caffeine's `GetPutBenchmark`, and one hot key: the cost of a look-up alone.
+//!
+//! The values are `bool`, so the peers hold everything in less than 1 MB. Our entries take about 8 MB, which
+//! does not fit into the L2 cache.
 
 use std::hint::black_box;
 use std::sync::Barrier;

@@ -1,4 +1,7 @@
 //! Heap memory per entry.
+//!
+//! Each of our entries has its own allocation, with the times and versions for expiry and invalidation. Its
+//! tags are only names, so a unique tag costs no more than a shared one.
 
 use foyer_memory::{Cache as Foyer, CacheBuilder, S3FifoConfig};
 use hydracache::store::Eviction;

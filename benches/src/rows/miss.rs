@@ -1,4 +1,7 @@
 //! Misses with a trivial loader: time and allocations.
+//!
+//! No part of our miss dominates: the claim, the loader's frame, the entry, the store and the counters each
+//! take a share.
 
 use crate::contestant::Contestant;
 use crate::contestants::{self, ours};

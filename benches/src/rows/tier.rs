@@ -1,4 +1,7 @@
 //! What a second tier on Redis costs, compared with plain commands of the same client.
+//!
+//! Our hit sends four commands where the plain read sends two: it also asks for the remaining time to live,
+//! and for reports of changes.
 
 use std::collections::HashMap;
 use std::hint::black_box;

@@ -2,6 +2,10 @@
 //!
 //! Users run it in a debug build, so measure that: `cargo test -p hydracache-check --bench large_service`.
 //! Arguments after `--` choose other numbers of lines, and a name such as `Diesel` only that style.
+//!
+//! The writes grow with the size, but only `many_reads` has more than two cached reads. In `equal_names`,
+//! each module repeats the same traits and types. Much of the time goes to `syn`, which a debug build does
+//! not optimise.
 
 mod many_reads;
 mod reads;

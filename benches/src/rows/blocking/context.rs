@@ -1,4 +1,7 @@
 //! A recursion whose input is too large for the key: `context`, and the ways to do without it.
+//!
+//! A hand-written map can be faster, because each of our calls first finds its table in a thread-local,
+//! checks its type, and compares the addresses of the context.
 
 use std::hint::black_box;
 

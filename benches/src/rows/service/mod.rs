@@ -1,5 +1,9 @@
 //! What a call costs in a service: skewed keys, rows with strings, a time to live and a tag, and a cache that
 //! is not much larger than its contents.
+//!
+//! If all keys fit, a hit mostly waits for memory: it reads a slot, then the entry behind a pointer, then its
+//! strings. `quick_cache` keeps the value in its slot. A time to live also costs a look at the clock. With
+//! more keys or with invalidations, misses dominate.
 
 mod caches;
 mod replay;

@@ -1,4 +1,7 @@
 //! What a call costs for the arguments that memoized functions usually have.
+//!
+//! A long argument costs a hit its fingerprint, and a miss also the SHA-256 of its text, so that an entry
+//! keeps at most 1 kB of it. The peers keep the whole key, and compare it.
 
 mod case;
 mod functions;

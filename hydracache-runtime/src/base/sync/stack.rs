@@ -9,6 +9,8 @@
 //! further portions. Otherwise each portion would map a whole large segment, and use up the addresses.
 //!
 //! Stacks grow downwards, so a deeper call has a lower address.
+//!
+//! With `ulimit -s unlimited`, each 512 MiB of recursion reserves 1.5 GiB of addresses.
 
 use std::cell::Cell;
 

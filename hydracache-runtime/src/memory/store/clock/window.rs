@@ -6,6 +6,9 @@
 //!
 //! During a scan no keys return. The window then *lends* room to the clock, and takes it back if its own keys
 //! return afterwards.
+//!
+//! It shrinks to between a quarter and a half of the store then. A job's first pass looks like a scan too, so
+//! a job that fills over half of the store computes some values again, where LRU would not.
 
 use super::evicted::Departure;
 use super::slots::Queue;
