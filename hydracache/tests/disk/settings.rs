@@ -5,7 +5,7 @@ use hydracache::settings::HydraCacheConfig;
 use hydracache::{DiskTier, HydraCache, LocalBuilder, Runtime};
 use tempfile::tempdir;
 
-use crate::support::{VERSION, assert_passes, file, process, role, row, run, version};
+use crate::support::{VERSION, assert_passes, bytes_on_disk, file, process, role, row, run, version};
 
 fn configured(cache: LocalBuilder, settings: &str) -> Result<Runtime, String> {
     let config = HydraCacheConfig::from_toml(&format!("[caches.default]\n{settings}"));
@@ -41,6 +41,20 @@ fn a_setting_moves_the_folder_and_keeps_or_changes_its_limit() {
         assert_eq!(runtime.default_cache().tier_status().unwrap().size.unwrap().max_bytes, expected);
     }
     assert!(file(&moved, "markers").exists() && !file(&in_code, "").exists());
+}
+
+#[test]
+fn values_are_compressed_only_with_compress_from() {
+    #[hydracache::cached]
+    fn text() -> String {
+        "a".repeat(1 << 20)
+    }
+    for (cache, mebibytes) in [(HydraCache::local(), 1), (HydraCache::local().compress_from(4096), 0)] {
+        let folder = tempdir().unwrap();
+        configured(cache.tier(DiskTier::open(&folder)), "").unwrap().sync_scope(text);
+        let loads = run(&folder, || (text().len(), text::stats().loads));
+        assert_eq!((loads, bytes_on_disk(folder.path()) >> 20), ((1 << 20, 0), mebibytes));
+    }
 }
 
 #[test]

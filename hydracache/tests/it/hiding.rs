@@ -226,6 +226,40 @@ fn so_does_one_whose_entry_comes_from_the_result() {
 }
 
 #[test]
+fn a_write_hides_and_invalidates_in_each_of_many_caches_with_and_without_tags() {
+    #[cached(skip(cache, row), cache = cache, tags = ["pier:1"])]
+    fn tagged(cache: &HydraCache, row: u64) -> u64 {
+        row
+    }
+    #[cached(skip(cache, row), cache = cache)]
+    fn untagged(cache: &HydraCache, id: u64, row: u64) -> u64 {
+        row
+    }
+    #[invalidates(untagged(cache, *result), tags = ["pier:1"], new_row = false)]
+    async fn write(cache: &HydraCache, gate: &Semaphore) -> Result<u64, Down> {
+        gate.acquire().await.unwrap().forget();
+        Err(Down)
+    }
+    isolated_sync(|| {
+        let caches: Vec<_> = (0..40).map(|_| HydraCache::local().build()).collect();
+        let (with_tags, without) = caches.split_at(20);
+        let assert_reads = |row, expected| {
+            with_tags.iter().for_each(|cache| assert_eq!(tagged(cache, row), expected));
+            without.iter().for_each(|cache| assert_eq!(untagged(cache, 1, row), expected));
+        };
+        assert_reads(0, 0);
+        let gate = Semaphore::new(0);
+        let mut write = pin!(write(&without[0], &gate));
+        assert!(poll_once(&mut write).is_pending());
+        assert_reads(1, 1);
+        gate.add_permits(1);
+        assert!(poll_once(&mut write).is_ready());
+        assert_reads(2, 2);
+        assert_reads(3, 2);
+    });
+}
+
+#[test]
 fn a_list_hides_a_target_that_it_already_has_without_hiding() {
     #[invalidates(crane(), hide = false, at = commit(list))]
     fn import(list: &CommitList) {}

@@ -115,9 +115,9 @@ pub fn with_disk(folder: &Path) -> HydraCache {
     HydraCache::local().tier(DiskTier::open(folder).max_bytes(1 << 20)).build()
 }
 
-/// The same for writing a sample.
+/// The same for writing a sample, which should have compressed values too.
 pub(crate) fn sample_on_disk(folder: &Path) -> HydraCache {
-    for_all_builds().tier(DiskTier::open(folder).max_bytes(1 << 20)).build()
+    for_all_builds().compress_from(4096).tier(DiskTier::open(folder).max_bytes(1 << 20)).build()
 }
 
 /// Writes the samples into a folder. All values have the source `a`.
