@@ -358,14 +358,19 @@ async fn other_processes_pause_caching_after_an_abandoned_write() {
     let (bus, clock) = (Arc::new(InMemoryInvalidationBus::default()), ManualClock::new());
     let on_bus = || HydraCache::local().clock(clock.clone()).shared_invalidation_bus(bus.clone()).build();
     let [writer, other] = [on_bus(), on_bus()].map(runtime_over);
+    // The first fence may share its batch with messages that are applied after it.
+    let settle = async || {
+        deliver(&writer, &other).await;
+        deliver(&writer, &other).await;
+    };
     other.sync_scope(fill);
     writer.sync_scope(|| abandoned().now_or_never());
-    deliver(&writer, &other).await;
+    settle().await;
     assert_eq!(other.sync_scope(|| [read_all(1), read_all(2)]), [[1, 0, 1, 1, 1], [2, 0, 2, 2, 2]]);
     clock.advance(Duration::from_secs(10));
     // The writer invalidates once more when its pause ends.
     writer.default_cache().sweep();
-    deliver(&writer, &other).await;
+    settle().await;
     other.default_cache().sweep();
     assert_eq!(other.sync_scope(|| [pier(1, 3), pier(1, 4), crane(3), crane(4)]), [3; 4]);
 }

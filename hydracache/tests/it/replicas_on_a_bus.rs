@@ -39,11 +39,8 @@ fn on_bus(settings: [&str; 2]) -> ([Runtime; 2], Box<dyn CacheInvalidationReceiv
 /// Waits until `to` has applied all that `from` has published.
 pub(crate) async fn deliver(from: &Runtime, to: &Runtime) {
     let mut events = to.default_cache().subscribe_tag("fence");
-    // The first fence may share a batch with messages that are applied after it.
-    for _ in 0..2 {
-        from.default_cache().invalidate_tag("fence").await.unwrap();
-        while events.recv().await.unwrap().tag() != Some("fence") {}
-    }
+    from.default_cache().invalidate_tag("fence").await.unwrap();
+    while events.recv().await.unwrap().tag() != Some("fence") {}
 }
 
 /// The messages up to the first fence.
