@@ -77,6 +77,7 @@ mod segments;
 mod serialized_keys;
 mod shapes;
 mod shared_conditions;
+mod short_lived_caches;
 mod skipped_fields;
 mod slow_sources;
 mod spawning;

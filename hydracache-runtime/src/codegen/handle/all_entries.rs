@@ -2,7 +2,7 @@
 
 use crate::base::sync::Arc;
 use crate::cache::HydraCache;
-use crate::cache::pending_invalidation::{InAnyCache, PendingInvalidation};
+use crate::cache::pending_invalidation::PendingInvalidation;
 use crate::codegen::reads::locate::{no_cache, with};
 use crate::engine::Initiator;
 use crate::event::CacheStats;
@@ -67,6 +67,5 @@ pub fn pending_any_entry(site: &'static CallSite) -> PendingInvalidation {
     let runtime = Runtime::current();
     let chosen = with_function(site, |state| state?.expression_caches.clone());
     // A cache that is first used during the write takes over its window and its pause from the default cache.
-    let default = &mut [runtime.default_cache()].into_iter();
-    PendingInvalidation::in_each(InAnyCache::Function(site.escaped_namespace()), default, chosen)
+    PendingInvalidation::of_function(site.escaped_namespace(), runtime.default_cache(), chosen)
 }

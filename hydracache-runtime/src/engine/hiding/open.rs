@@ -4,6 +4,7 @@
 //! targets are also counted in *stripes*, by their hash.
 
 use std::panic::Location;
+use std::sync::Weak;
 use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering};
 
 use xxhash_rust::xxh3::xxh3_64;
@@ -30,7 +31,7 @@ pub(crate) struct HidingWrite {
 }
 
 /// The caches that were first used during a write, and have taken over its window. `None` once it is closed.
-pub(super) type Adopters = PlainMutex<Option<Vec<Arc<Engine>>>>;
+pub(super) type Adopters = PlainMutex<Option<Vec<Weak<Engine>>>>;
 
 /// A window in one cache.
 #[derive(Debug, Clone)]

@@ -1,6 +1,7 @@
 //! [`Window`]: the time in which a write hides its targets.
 
 use std::panic::Location;
+use std::sync::Weak;
 use std::sync::atomic::{Ordering, fence};
 
 use smallvec::SmallVec;
@@ -16,7 +17,8 @@ use crate::engine::{Engine, Write};
 pub(crate) struct Window {
     targets: Arc<Write>,
     place: &'static Location<'static>,
-    caches: SmallVec<[Arc<Engine>; 1]>,
+    /// Held weakly, or a long write would keep the cache of each request.
+    caches: SmallVec<[Weak<Engine>; 1]>,
     adopters: Option<Arc<Adopters>>,
 }
 
@@ -33,7 +35,7 @@ impl Window {
             return;
         }
         let is_reported_here = self.caches.is_empty();
-        self.caches.push(Arc::clone(cache));
+        self.caches.push(Arc::downgrade(cache));
         cache.windows.open(Hider {
             targets: Arc::clone(&self.targets),
             write: HidingWrite { place: self.place, since: cache.coarse_now() },
@@ -51,7 +53,7 @@ impl Drop for Window {
             return;
         }
         let adopters = self.adopters.as_ref().and_then(|adopters| adopters.lock().take());
-        for cache in self.caches.iter().chain(adopters.iter().flatten()) {
+        for cache in self.caches.iter().chain(adopters.iter().flatten()).filter_map(Weak::upgrade) {
             cache.windows.close(&self.targets, cache.validity.seq());
         }
     }
@@ -81,7 +83,8 @@ impl Engine {
             let Some(adopters) = &hider.adopters else { continue };
             // Under this lock, so that the write closes the window only after it is open here.
             if let Some(adopters) = adopters.lock().as_mut() {
-                adopters.push(Arc::clone(self));
+                adopters.retain(|known| known.strong_count() > 0);
+                adopters.push(Arc::downgrade(self));
                 let write = HidingWrite { since: self.now(), ..hider.write };
                 self.windows.open(Hider { write, is_reported_here: false, ..hider.clone() });
             }
