@@ -76,3 +76,18 @@ fn a_target_that_cannot_be_evaluated_again_reaches_each_cache() {
         assert_eq!(read(3), [3; 2]);
     });
 }
+
+#[tokio::test]
+async fn a_cache_of_functions_without_tags_takes_over_no_paused_tag() {
+    isolated(async {
+        assert!(by_tag().now_or_never().is_none());
+        let cache = HydraCache::local().build();
+        untagged(&cache, 1, &Arc::new(1));
+        for row in [1_u8, 2] {
+            let options = CacheOptions::new().tag("cart");
+            let read = cache.get_or_insert_with("cart", options, move || async move { row });
+            assert_eq!(read.await.unwrap(), 1);
+        }
+    })
+    .await;
+}
