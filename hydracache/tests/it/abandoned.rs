@@ -8,6 +8,7 @@ use futures_util::FutureExt as _;
 use hydracache::bus::{CacheInvalidation, InMemoryInvalidationBus};
 use hydracache::prelude::*;
 use hydracache::testing::ManualClock;
+use hydracache::tier::Tier as _;
 use hydracache::writes::CommitList;
 use tokio::sync::Semaphore;
 
@@ -185,4 +186,31 @@ async fn an_unconfirmed_value_does_not_come_from_the_second_tier() {
     of_there.scope(tagged_by_value(1)).await;
     test_tools::wait::until("the value is stored", async || there.tier_status().unwrap().stores > 0).await;
     assert_eq!(of_here.scope(tagged_by_value(2)).await, 2);
+}
+
+#[cached(skip(row), tags = ["bio:1"])]
+async fn shared_bio(row: u32) -> u32 {
+    row
+}
+
+#[tokio::test]
+async fn the_report_of_a_lost_marker_begins_no_pause() {
+    let tier = hydracache::testing::InMemoryTier::new();
+    let here = runtime_over(HydraCache::local().tier(tier.clone()).tier_timeout(LIMIT).build());
+    // The cache is told of the pause of all keys, but the tier has no such marker.
+    tier.change(&["default:t:%pause:k:".to_owned()], LIMIT).await.unwrap();
+    tier.lose_everything();
+    assert_eq!(here.scope(async { [shared_bio(1).await, shared_bio(2).await] }).await, [1, 1]);
+}
+
+#[tokio::test]
+async fn a_running_process_learns_of_a_pause_from_the_second_tier() {
+    let tier = hydracache::testing::InMemoryTier::new();
+    let start = || HydraCache::local().tier(tier.clone()).tier_timeout(LIMIT);
+    let [here, there] = [(); 2].map(|()| start().abandoned_write_timeout(Duration::from_hours(1)).build());
+    let here = runtime_over(here);
+    assert_eq!(here.scope(shared_bio(1)).await, 1);
+    assert_eq!(runtime_over(there.clone()).scope(by_tag()).now_or_never(), None);
+    there.invalidate_key("after the other one").await.unwrap();
+    assert_eq!(here.scope(async { [shared_bio(2).await, shared_bio(3).await] }).await, [2, 3]);
 }
