@@ -220,3 +220,28 @@ fn the_cache_may_come_from_the_result_from_a_row_or_from_behind_a_lock() {
         });
     }
 }
+
+#[tokio::test]
+async fn a_tag_that_begins_with_an_id_has_no_marker_for_its_start() {
+    use hydracache::tier::Tier as _;
+
+    #[cached(skip(row), tags = ["{customer}:parcels", "s3:parcels"])]
+    async fn parcels(customer: u32, row: u8) -> u8 {
+        row
+    }
+    #[invalidates(tags = ["100:{result}"], new_row = false)]
+    async fn fail() -> Result<u8, &'static str> {
+        Err("no such parcel")
+    }
+    let tier = hydracache::testing::InMemoryTier::new();
+    let start = || HydraCache::local().tier(tier.clone()).tier_timeout(Duration::from_mins(1));
+    let [here, there] = [(); 2].map(|()| crate::support::runtime_over(start().build()));
+    assert_eq!(here.scope(async { [parcels(100, 1).await, parcels(100, 2).await] }).await, [1, 1]);
+    let starts = ["100", "s3"].map(|segment| format!("default:t:%start:{segment}:"));
+    let markers = tier.read(None, &starts).await.unwrap().markers;
+    assert_eq!([markers[0].is_some(), markers[1].is_some()], [false, true]);
+
+    there.scope(fail()).await.unwrap_err();
+    there.default_cache().invalidate_key("after the other one").await.unwrap();
+    assert_eq!(here.scope(parcels(100, 3)).await, 3);
+}

@@ -10,6 +10,10 @@ use crate::key::reserved::DB_PREFIX;
 /// The stored form of a long tag keeps a first segment of this length.
 const LONGEST_SEGMENT: usize = 128;
 
+/// A first segment with more digits is taken for an id, as in `{id}:orders`, and gets no marker. Redis would
+/// report each of these when it expires, and the memory replaces many starts by one that covers all tags.
+const MOST_DIGITS: usize = 2;
+
 /// Whether the invalidation of some tag with this start may reach an entry's tag.
 pub(crate) fn covers(start: &str, tag: &str) -> bool {
     forms::may_start_with(tag, start)
@@ -42,11 +46,12 @@ pub(crate) fn common_to(start: &str) -> Option<Tag> {
     Some(Reserved::Start.tag(&segment))
 }
 
-/// The plain form up to and including the first `:`. `None` for a reserved tag.
+/// The plain form up to and including the first `:`. `None` for a reserved tag, or an id.
 fn first_segment(tag: &str) -> Option<Cow<'_, str>> {
     let plain = forms::plain(tag);
     let end = find_byte(&plain, b':')?;
-    if end > LONGEST_SEGMENT || plain.starts_with('%') {
+    let is_id = || plain[..end].bytes().filter(u8::is_ascii_digit).count() > MOST_DIGITS;
+    if end > LONGEST_SEGMENT || plain.starts_with('%') || is_id() {
         return None;
     }
     Some(match plain {
