@@ -275,7 +275,7 @@ impl DbCache {
     pub(crate) fn entry_tags(&self, tag: &Tag) -> impl Iterator<Item = Tag> + use<> {
         // Without a tier, this process gets the tag of the row, and derives that of the list by itself.
         let for_others =
-            if self.first_origins().has_tier { list_for_other_writers(tag.as_str()) } else { None };
+            if self.first_origins().has_tier { list_for_other_writers(tag.as_str()) } else { Vec::new() };
         [self.tag(tag.as_str()), in_any_namespace(tag.as_str())].into_iter().chain(for_others)
     }
 

@@ -211,10 +211,11 @@ async fn a_record_without_the_marker_of_a_start_lasts_until_a_write_changes_that
         Err("no such gate")
     }
 
-    for read in [declared, from_the_value] {
+    let cases = [declared, from_the_value].map(|read| [(read, None), (read, Some("default:a:start"))]);
+    for (read, evicted) in cases.concat() {
         let server = hydracache_runtime::testing::InMemoryTier::new();
-        let process =
-            |left_out| runtime_with(HydraCache::local().tier(Markers::leaving_out(left_out, &server)));
+        let tier = |left_out| Markers::leaving_out(left_out, &server).evicting(evicted);
+        let process = |left_out| runtime_with(HydraCache::local().tier(tier(left_out)));
         let loads = |left_out| {
             process(left_out).sync_scope(read);
             LOADS.take()
@@ -222,6 +223,35 @@ async fn a_record_without_the_marker_of_a_start_lasts_until_a_write_changes_that
         assert_eq!([loads(Some("default:t:%start:gate:")), loads(None)], [1, 0]);
         process(None).sync_scope(fail).unwrap_err();
         assert_eq!([loads(None), loads(None)], [1, 0]);
+    }
+}
+
+#[tokio::test]
+async fn a_writer_without_types_reaches_the_lists_of_each_entity_of_a_collection() {
+    use hydracache::tier::Tier as _;
+
+    #[derive(Clone, hydracache::HydraCacheEntity)]
+    #[hydracache(entity = "steward", collection = "cabin_crew")]
+    struct Steward(#[hydracache(id)] u64);
+
+    #[derive(Clone, hydracache::HydraCacheEntity)]
+    #[hydracache(entity = "purser", collection = "cabin_crew")]
+    struct Purser(#[hydracache(id)] u64);
+
+    let _types = (Steward(1), Purser(1));
+    let server = hydracache_runtime::testing::InMemoryTier::new();
+    let read = async |source: u64| {
+        let runtime = runtime_with(HydraCache::local().tier(Markers::leaving_out(None, &server)));
+        let db = DbCache::new(runtime.default_cache().clone(), "main");
+        let list = db.cached::<u64>().key("ids").tag("cabin_crew");
+        list.load_all(move || async move { Ok::<_, &str>(vec![source]) }).await.unwrap()[0]
+    };
+    assert_eq!([read(1).await, read(2).await], [1, 1]);
+    for (entity, source) in [("steward", 2), ("purser", 3)] {
+        // Such a writer changes this marker for the tag of a row.
+        let marker = format!("default:t:db:%*:%lists:{entity}");
+        server.change(&[marker], std::time::Duration::from_hours(1)).await.unwrap();
+        assert_eq!(read(source).await, source, "{entity}");
     }
 }
 

@@ -16,11 +16,17 @@ pub(crate) struct Markers {
     tags: Arc<Mutex<BTreeSet<String>>>,
     /// Records are stored without this marker.
     left_out: Option<&'static str>,
+    /// The tier forgets each change of this marker, as Redis does when it evicts one.
+    evicted: Option<&'static str>,
 }
 
 impl Markers {
     pub(crate) fn leaving_out(left_out: Option<&'static str>, server: &InMemoryTier) -> Self {
         Self { tier: Arc::new(server.clone()), left_out, ..Self::default() }
+    }
+
+    pub(crate) fn evicting(self, evicted: Option<&'static str>) -> Self {
+        Self { evicted, ..self }
     }
 
     /// `History::write` of the runtime has the format. `None` if there is nothing to leave out.
@@ -56,6 +62,11 @@ impl Tier for Markers {
         true
     }
 
+    /// Unless it evicts, it is like the disk.
+    fn max_ttl(&self) -> Option<Duration> {
+        self.evicted.and(self.tier.max_ttl())
+    }
+
     async fn read(&self, value: Option<&str>, markers: &[String]) -> CacheResult<TierRead> {
         self.note(markers);
         self.tier.read(value, markers).await
@@ -67,7 +78,9 @@ impl Tier for Markers {
     }
 
     async fn change(&self, markers: &[String], ttl: Duration) -> CacheResult<()> {
-        self.tier.change(markers, ttl).await
+        let kept: Vec<_> =
+            markers.iter().filter(|name| Some(name.as_str()) != self.evicted).cloned().collect();
+        self.tier.change(&kept, ttl).await
     }
 
     async fn replace(

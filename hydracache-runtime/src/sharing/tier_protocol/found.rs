@@ -221,7 +221,10 @@ impl SecondTier {
         let read = self.create(&[lacking, &[self.names.any_start()]].concat()).await.ok()?;
         let is_changed = |marker: &Option<Marker>| marker.is_none_or(|marker| marker.is_change());
         let (any, starts) = read.markers.split_last()?;
-        if is_changed(any) && starts.iter().any(is_changed) { None } else { Some(read) }
+        // A server may have evicted `any`, and made it anew. There, each start has a marker of its own.
+        let keeps_markers = self.config.tier.max_ttl().is_none();
+        let had_no_write = keeps_markers && !is_changed(any);
+        if had_no_write || !starts.iter().any(is_changed) { Some(read) } else { None }
     }
 
     /// Whether a record is valid although it lacks the declared marker `name`, whose state is `current`.
