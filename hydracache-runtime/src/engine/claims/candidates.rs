@@ -10,8 +10,8 @@ use super::schedule::{self, Caller, Loads, Next, Reason, Surplus};
 use crate::base::sync::{Arc, Ordering};
 use crate::base::time::clock::Tick;
 use crate::engine::{Engine, Slot};
-use crate::event::{ExtraLoad, Permit};
 use crate::memory::store::Displaced;
+use crate::scheduler::{ExtraLoad, Permit};
 
 impl Engine {
     /// Tells the schedule what the call finds, and carries out all but the start of a load.

@@ -13,8 +13,8 @@ use super::schedule::{self, LINGER};
 use crate::base::sync::{Arc, Ordering};
 use crate::base::time::clock::Tick;
 use crate::base::time::sleep::Sleep;
-use crate::event::LoadTimes;
 use crate::problem::ProblemKind;
+use crate::scheduler::LoadTimes;
 
 /// From how many lingering loads a function is reported. They nearly fill a usual pool of ten connections.
 const MANY: u64 = 8;

@@ -21,8 +21,9 @@ use crate::base::time::sleep::first_of;
 use crate::engine::flights::Watcher;
 use crate::engine::schedule::{hedge_delay, leaves_at, poll_delay};
 use crate::engine::{Claim, Edge, Engine};
-use crate::event::{Count, ExtraLoad, Permit};
+use crate::event::Count;
 use crate::load::bulk::Values;
+use crate::scheduler::{ExtraLoad, Permit};
 
 /// How long a member waits for a query while the usual time of one is not known, in nanoseconds.
 const FIRST_HEDGE_DELAY: u64 = 1_500_000_000;
