@@ -13,7 +13,7 @@ use anyhow::{Context as _, ensure};
 use crate::workspace;
 
 /// Programs whose line numbers are in expected errors, and frozen programs.
-const SKIPPED: [&str; 2] = ["ui-tests/tests/fail", "ui-tests/compatibility/tests"];
+const SKIPPED: [&str; 2] = ["ui-tests/tests/fail", "tests/compatibility/tests"];
 
 /// Lists the comment lines that are too long. With `fix`, wraps their paragraphs instead.
 pub(crate) fn check(fix: bool) -> anyhow::Result<()> {

@@ -1,7 +1,7 @@
 //! `cargo xtask check-compatibility`: the public API must equal its snapshot, so that each change shows in
 //! a diff.
 //!
-//! `ui-tests/compatibility/api` lists each documented item with its signature.
+//! `tests/compatibility/api` lists each documented item with its signature.
 
 mod listing;
 mod rustdoc;
@@ -31,7 +31,7 @@ const CRATES: [&str; 7] = [
 const CLIENTS: &str = "hydracache-cluster-clients";
 
 /// The folder of the lists, in the workspace.
-const LISTS: &str = "ui-tests/compatibility/api";
+const LISTS: &str = "tests/compatibility/api";
 
 /// Public items, one line each.
 type Items = BTreeSet<String>;

@@ -1,6 +1,6 @@
 //! `cargo xtask check-editor`: does rust-analyzer work as well on an annotated function as on a plain one?
 //!
-//! The files of `ui-tests/editor` have the same function with each attribute, and without one. A probe that
+//! The files of `tests/editor` have the same function with each attribute, and without one. A probe that
 //! fails on a plain function shows a change in rust-analyzer, and not in the macros.
 
 pub(crate) mod coverage;
@@ -70,7 +70,7 @@ fn target() -> anyhow::Result<PathBuf> {
 }
 
 fn fixture() -> PathBuf {
-    workspace::root().join("ui-tests/editor")
+    workspace::root().join("tests/editor")
 }
 
 fn source(name: &str) -> PathBuf {

@@ -1,4 +1,4 @@
-//! `cargo xtask check-platforms`: runs `ui-tests/platforms` under emulators and `ui-tests/browser` in
+//! `cargo xtask check-platforms`: runs `tests/platforms` under emulators and `tests/browser` in
 //! Chromium, and compiles the crates for platforms that have no emulator here.
 //!
 //! The compiler comes from conda-forge with the source of `std`. So each target can be built, also where
@@ -74,7 +74,7 @@ fn test_on_windows() -> anyhow::Result<()> {
     std::fs::create_dir_all(&libraries)?;
     let mut random = Command::new(MINGW);
     random.args(["-shared", "-o"]).arg(libraries.join("bcryptprimitives.dll"));
-    workspace::output(random.arg(workspace::root().join("ui-tests/platforms/wine_random.c")))?;
+    workspace::output(random.arg(workspace::root().join("tests/platforms/wine_random.c")))?;
 
     let mut tests = tests("x86_64-pc-windows-gnu", MINGW, "wine")?;
     tests.env("WINEPREFIX", folder()?.join("wine")).env("WINEPATH", libraries).env("WINEDEBUG", "-all");

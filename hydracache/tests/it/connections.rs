@@ -199,7 +199,7 @@ fn a_write_may_take_any_other_mutable_reference() {
     isolated_sync(|| assert_eq!(*first(&mut [&mut 7], &mut 0), 7));
 }
 
-/// `ui-tests/older-drivers` has the same with rusqlite.
+/// `tests/older-drivers` has the same with rusqlite.
 struct LiteConnection(bool);
 
 impl LiteConnection {

@@ -1,5 +1,5 @@
 //! Connections that no feature knows. The traits here have the shape of those of sqlx, and
-//! `ui-tests/older-drivers` tests the real ones.
+//! `tests/older-drivers` tests the real ones.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! Runs `ui-tests/browser` in Chromium, and checks the errors for what a browser cannot do.
+//! Runs `tests/browser` in Chromium, and checks the errors for what a browser cannot do.
 
 use std::path::PathBuf;
 use std::process::Command;
@@ -65,5 +65,5 @@ fn cargo(arguments: &[&str]) -> anyhow::Result<Command> {
 }
 
 fn package() -> PathBuf {
-    workspace::root().join("ui-tests/browser")
+    workspace::root().join("tests/browser")
 }

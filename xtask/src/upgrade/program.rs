@@ -1,4 +1,4 @@
-//! The program in `ui-tests/compatibility`, built with one version of the library.
+//! The program in `tests/compatibility`, built with one version of the library.
 
 use std::fs;
 use std::path::{Path, PathBuf};

@@ -8,10 +8,11 @@ use std::path::Path;
 
 use anyhow::{Context as _, bail, ensure};
 
-use crate::release::PREVIOUS;
+use crate::release::{PREVIOUS, PROGRAMS, RELEASED_PROGRAMS};
 use crate::{history, workspace};
 
-const TABLE: &str = "ui-tests/compatibility/tests/workloads/figures.md";
+/// The table of figures, in the package of the workloads.
+const TABLE: &str = "tests/workloads/figures.md";
 
 struct Row<'a> {
     recorded: u64,
@@ -22,13 +23,15 @@ pub(super) fn check() -> anyhow::Result<()> {
     if !history::is_available_for("the figures of the last release")? {
         return Ok(());
     }
-    let mut show = workspace::command(Path::new("git"), &["show", &format!("{PREVIOUS}:{TABLE}")]);
+    let object = format!("{PREVIOUS}:{RELEASED_PROGRAMS}/{TABLE}");
+    let mut show = workspace::command(Path::new("git"), &["show", &object]);
     let released = workspace::output(&mut show)?;
-    let today = fs::read_to_string(workspace::root().join(TABLE))?;
+    let today = fs::read_to_string(workspace::root().join(PROGRAMS).join(TABLE))?;
     let rises = unexplained_rises(&released, &today)?;
     ensure!(
         rises.is_empty(),
-        "these figures are higher than in {PREVIOUS}; give the reason in the last column of {TABLE}:\n  {}",
+        "these figures are higher than in {PREVIOUS}; give the reason in the last column of \
+         {PROGRAMS}/{TABLE}:\n  {}",
         rises.join("\n  ")
     );
     Ok(())
@@ -57,7 +60,7 @@ fn rows(page: &str) -> anyhow::Result<BTreeMap<String, Row<'_>>> {
         let recorded = number.parse().with_context(|| format!("no figure in `{line}`"))?;
         rows.insert(format!("{workload}: `{figure}`"), Row { recorded, reason });
     }
-    ensure!(!rows.is_empty(), "{TABLE} has no figures");
+    ensure!(!rows.is_empty(), "{PROGRAMS}/{TABLE} has no figures");
     Ok(rows)
 }
 

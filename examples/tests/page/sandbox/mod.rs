@@ -16,7 +16,7 @@ const PROGRAM: &str = env!("CARGO_BIN_EXE_sandbox");
 /// Folders of scenarios. Tests run in the folder of their package.
 const COURSE: &str = "src/bin/sandbox/scenarios";
 const FIXTURES: &str = "tests/page/sandbox/scenarios";
-const RELEASED: &str = "../ui-tests/compatibility/samples/ef48b14/scenarios";
+const RELEASED: &str = "../tests/compatibility/samples/ef48b14/scenarios";
 
 /// A command without the user's settings of the sandbox, which could name the user's servers.
 fn command(program: &str) -> Command {
