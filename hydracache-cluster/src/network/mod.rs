@@ -5,7 +5,7 @@
 //!
 //! | file | contains |
 //! |---|---|
-//! | `builder.rs` | the settings of a node, and its start |
+//! | `builder/` | the settings of a node, their checks, and its start |
 //! | `cluster.rs` | a running node, as caches use it |
 //! | `startup.rs`, `protocol.rs`, `inputs.rs`, `shared.rs` | the thread that follows the log and gives the cache its lease |
 //! | `role.rs` | what differs between members and clients |
