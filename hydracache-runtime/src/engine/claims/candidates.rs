@@ -4,7 +4,8 @@
 use std::ops::ControlFlow;
 
 use super::claim::Claim;
-use super::line::{Needs, Oldest, Place, is_usable};
+use super::line::{Needs, Place, Takes, is_usable};
+use super::recency::{Occasion, Oldest, Recency};
 use super::request::{FlightRequest, FlightStart, LoadMode, Wait};
 use super::schedule::{self, Caller, Loads, Next, Reason, Surplus};
 use crate::base::sync::{Arc, Ordering};
@@ -109,9 +110,6 @@ impl Engine {
 
     /// The running loads whose value would suit the call, the oldest first. Also returns which loads
     /// the call may take from now on.
-    ///
-    /// Both the tags of a load and those of `claim` are checked, because callers of one key may declare
-    /// different tags.
     fn usable_loads(
         &self,
         slot: &Slot,
@@ -126,22 +124,17 @@ impl Engine {
         }
         let takes_public = request.mode == LoadMode::Shared;
         let needs = Needs { type_id: claim.type_id, write: claim.write, takes_public };
+        let join = Occasion::Join { call: claim, slot, validity: &self.validity, since: request.since };
         for load in slot.joinable() {
-            let is_recent = oldest.admits(load)
-                || (slot.allows(load.epoch, load.id())
-                    && load.read_stamp.stamp >= request.since
-                    && self.validity.hold_since(&load.tags, load.read_stamp.stamp)
-                    && self.validity.hold_since(&claim.tags, load.read_stamp.stamp));
-            // A recursion may use its own outdated loads.
-            let is_recent_enough = is_recent || claim.shares_recursion_with(load);
-            if !is_recent_enough {
+            let recency = oldest.recency_of(load, join);
+            if recency == Recency::Outdated {
                 // The earlier loads are outdated too.
                 break;
             }
-            if is_recent && load.id() < oldest.0.reading {
+            if recency == Recency::Recent && load.id() < oldest.0.reading {
                 oldest = Oldest(load.read_stamp);
             }
-            if is_usable(load, is_recent_enough, needs) {
+            if is_usable(load, recency, needs) {
                 usable.push(Arc::clone(load));
             }
         }
@@ -150,7 +143,7 @@ impl Engine {
         if let Some(Place { watched, .. }) = place
             && !watched.has_left.load(Ordering::Relaxed)
             && !usable.iter().any(|load| Arc::ptr_eq(load, watched))
-            && is_usable(watched, oldest.admits(watched) || claim.shares_recursion_with(watched), needs)
+            && is_usable(watched, oldest.recency_of(watched, Occasion::KeepWatching { call: claim }), needs)
         {
             let older = usable.partition_point(|load| load.id() < watched.id());
             usable.insert(older, Arc::clone(watched));
@@ -229,7 +222,9 @@ impl Candidates {
         let place = place.get_or_insert_with(|| Box::new(Place::new(claim, newest)));
         place.watched = Arc::clone(newest);
         place.oldest = self.oldest;
-        slot.wait(claim, place, request.joins && request.mode == LoadMode::Shared, self.are_usable);
+        let takes =
+            Takes { watched: self.are_usable, others: request.joins && request.mode == LoadMode::Shared };
+        slot.wait(claim, place, takes);
         Arc::clone(newest)
     }
 }
