@@ -37,11 +37,21 @@ impl Host {
         let program = Path::new(&path).file_name().unwrap_or_default().to_string_lossy();
         if program.starts_with("rust-analyzer") {
             Self::Editor
-        } else if !program.starts_with("clippy") && command.any(|flag| is_coverage(&flag.to_string_lossy())) {
+        } else if !program.starts_with("clippy")
+            && command.any(|argument| asks_for_coverage(&argument.to_string_lossy()))
+        {
             Self::Coverage
         } else {
             Self::Compiler
         }
+    }
+}
+
+/// The argument `@path` stands for the lines of that file. Cargo uses one if a command line is too long.
+fn asks_for_coverage(argument: &str) -> bool {
+    match argument.strip_prefix('@') {
+        Some(path) => std::fs::read_to_string(path).is_ok_and(|flags| flags.lines().any(is_coverage)),
+        None => is_coverage(argument),
     }
 }
 
@@ -92,5 +102,24 @@ pub(crate) mod tests {
         ] {
             assert_eq!(Host::of(command.split_whitespace().map(Into::into)), host, "{command}");
         }
+    }
+
+    #[test]
+    fn the_flags_in_an_argfile_count_too() {
+        let file = std::env::temp_dir().join(format!("hydracache argfile {}", std::process::id()));
+        let host_of =
+            |program: &str| Host::of([program.into(), format!("@{}", file.display()).into()].into_iter());
+        for (program, flags, host) in [
+            ("rustc", "lib.rs\n-Cinstrument-coverage\n", Host::Coverage),
+            ("rustc", "-C\r\ninstrument-coverage=yes\r\nlib.rs", Host::Coverage),
+            ("rustc", "-Cinstrument-coverage=off\nlib.rs\n", Host::Compiler),
+            ("rustc", "my instrument-coverage\n", Host::Compiler),
+            ("clippy-driver", "-Cinstrument-coverage\n", Host::Compiler),
+        ] {
+            std::fs::write(&file, flags).unwrap();
+            assert_eq!(host_of(program), host, "{program} with {flags:?}");
+        }
+        std::fs::remove_file(&file).unwrap();
+        assert_eq!(host_of("rustc"), Host::Compiler, "the file is missing");
     }
 }
