@@ -59,6 +59,13 @@ pub fn before_query_marks(key: &str) -> Option<&str> {
     std::iter::successors(before_one(key), |key| before_one(key)).last()
 }
 
+/// The hash in the last mark of a query at the end of the key.
+pub(crate) fn query_of(key: &str) -> Option<u64> {
+    before_query_marks(key)?;
+    let (_, hash) = key.strip_suffix(END)?.rsplit_once(BEGIN_OF_QUERY)?;
+    u64::from_str_radix(hash, 16).ok()
+}
+
 /// Passes the mark of a type to `write` in pieces. Besides `%` and `:`, a `)` in the name is escaped, because
 /// it would end the mark.
 pub(super) fn write_type_mark(name: &str, write: &mut dyn FnMut(&str)) {

@@ -59,15 +59,18 @@ impl SecondTier {
         all
     }
 
-    /// The names that a key may have for each listed type and build.
+    /// The names that a key may have for each listed type, build and query.
     pub(super) fn names_in_all_builds(&self, types: &Types, key: &str) -> Vec<String> {
         // Only a key with the version 0 can be of a function that states none.
         let may_have_build = version_of(key) == Some("0");
         let builds: Vec<_> = types.builds(hour_in(Duration::ZERO)).filter(|_| may_have_build).collect();
         let mut names = Vec::new();
-        for fingerprint in Group::of(key).types_in(types) {
+        let group = Group::of(key);
+        for fingerprint in group.types_in(types) {
             let all = builds.iter().map(|build| fingerprint ^ build).chain([fingerprint]);
             names.extend(all.filter_map(|fingerprint| self.common_name(fingerprint, self.codec, key)));
+            let marked = group.query_marks_in(types, fingerprint).map(|mark| [key, &mark].concat());
+            names.extend(marked.filter_map(|key| self.common_name(fingerprint, self.codec, &key)));
         }
         names
     }

@@ -6,7 +6,7 @@
 //!
 //! | after an invalidation of | the candidates are |
 //! |---|---|
-//! | a key | its names for each listed type and build |
+//! | a key | its names for each listed type, build and query |
 //! | a function, a prefix or the cache | found by a scan |
 //! | a tag | unknown: there is no index from tags to keys |
 

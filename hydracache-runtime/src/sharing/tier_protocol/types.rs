@@ -15,7 +15,7 @@ use crate::base::type_names::without_modules;
 use crate::dependency::name_prefix;
 use crate::entry::Entry;
 use crate::key::definitions::Declared;
-use crate::key::{type_arguments, without_version};
+use crate::key::{type_arguments, without_version, zones};
 use crate::sharing::tier_storage::{Token, Types};
 
 /// How often a process tries to add a type to the list, which others may change at the same time.
@@ -24,8 +24,14 @@ const ATTEMPTS: usize = 3;
 /// Until when this process need not list a group with a type again.
 pub(super) type Listed = HashMap<Listing, Tick>;
 
-/// The number of a group, a fingerprint, and its family.
-type Listing = (u8, u64, Option<u64>);
+/// What the list says of a stored value.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub(super) struct Listing {
+    group: u8,
+    fingerprint: u64,
+    family: Option<u64>,
+    query: Option<u64>,
+}
 
 /// The keys whose types are listed together.
 #[derive(Debug, Clone, Copy)]
@@ -33,6 +39,8 @@ pub(super) struct Group {
     number: u8,
     /// A hash of their function with its version and its type arguments.
     function: Option<u64>,
+    /// The hash in the mark of a query. An invalidation names the key without it.
+    query: Option<u64>,
 }
 
 impl Group {
@@ -41,7 +49,17 @@ impl Group {
         Self {
             number: xxh3_64(name_prefix(&without_version(key)).as_bytes()).to_le_bytes()[0],
             function: Declared::of(key).map(|_| xxh3_64(&key.as_bytes()[..namespace.len() + types.len()])),
+            query: zones::query_of(key),
         }
+    }
+
+    fn listing(self, fingerprint: u64, family: Option<u64>) -> Listing {
+        Listing { group: self.number, fingerprint, family, query: self.query }
+    }
+
+    /// The marks of the queries that have stored this type in this group.
+    pub(super) fn query_marks_in(self, types: &Types, fingerprint: u64) -> impl Iterator<Item = String> {
+        types.queries(self.number, fingerprint).map(zones::query_mark)
     }
 
     /// The fingerprints that are listed for this group.
@@ -69,18 +87,22 @@ impl SecondTier {
     /// The tier is asked about each type only once in half of `max_ttl`.
     pub(super) async fn list_type(&self, group: Group, fingerprint: u64, entry: &Entry) {
         let family = entry.stored.value().and_then(|(_, info)| group.family(info.name()));
-        self.keep_listed((group.number, fingerprint, family)).await;
+        self.keep_listed(group.listing(fingerprint, family)).await;
     }
 
     /// As [`list_type`](Self::list_type), for a value whose type is known only by its fingerprint.
     pub(super) async fn list(&self, key: &str, fingerprint: u64) {
-        self.keep_listed((Group::of(key).number, fingerprint, None)).await;
+        self.keep_listed(Group::of(key).listing(fingerprint, None)).await;
     }
 
-    async fn keep_listed(&self, listing: Listing) {
+    async fn keep_listed(&self, mut listing: Listing) {
         let now = Tick::of(&self.clock);
         {
             let mut listed = self.listed_types.lock();
+            // With values in its SQL, a program would rewrite the list for each result.
+            if !listed.contains_key(&listing) && listed.len() >= Types::MOST_QUERIES {
+                listing.query = None;
+            }
             let until = listed.entry(listing).or_insert(Tick::ALWAYS);
             if now < *until {
                 return;
@@ -100,7 +122,8 @@ impl SecondTier {
     }
 
     /// Returns whether the list has the type now, or `false` if another process has changed it meanwhile.
-    async fn add_to_list(&self, (group, fingerprint, family): Listing) -> CacheResult<bool> {
+    async fn add_to_list(&self, listing: Listing) -> CacheResult<bool> {
+        let Listing { group, fingerprint, family, query } = listing;
         let name = self.names.types();
         let present = self.call(self.config.tier.read(Some(&name), &[])).await?.value;
         let mut types = present.as_ref().map(|(stored, _)| Types::read(stored)).unwrap_or_default();
@@ -113,8 +136,9 @@ impl SecondTier {
             None => false,
         };
         let is_new_in_group = types.add(group, fingerprint);
+        let is_new_query = query.is_some_and(|query| types.add_query(group, fingerprint, query));
         let is_new_build = self.add_own_build(&mut types);
-        if !is_new_in_group && !is_new_in_family && !is_new_build && outlives_values {
+        if !is_new_in_group && !is_new_in_family && !is_new_query && !is_new_build && outlives_values {
             return Ok(true);
         }
         let replaces = Token::of_present(present.as_ref());
@@ -150,8 +174,8 @@ impl SecondTier {
 
     /// The types that this process has stored count even if the tier has lost the list.
     pub(super) fn with_own_types(&self, mut types: Types) -> Types {
-        for (group, fingerprint, _) in self.listed_types.lock().keys() {
-            types.add(*group, *fingerprint);
+        for listing in self.listed_types.lock().keys() {
+            types.add(listing.group, listing.fingerprint);
         }
         self.add_own_build(&mut types);
         types

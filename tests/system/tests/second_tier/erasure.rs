@@ -71,6 +71,25 @@ async fn the_invalidation_of_a_key_erases_its_value() {
 }
 
 #[tokio::test]
+async fn it_erases_the_result_of_each_query_with_that_key() {
+    let Some(server) = Server::new() else { return };
+    let pool = sqlx::SqlitePool::connect("sqlite::memory:").await.unwrap();
+    let db = || hydracache_db::DbCache::new(cache(), "db");
+    for (key, sql) in [
+        ("hooks", "select 'text of webhook 1'"),
+        ("hooks", "select 'text of webhook 2'"),
+        ("notices", "select 'text of notice'"),
+    ] {
+        let read =
+            async { db().cached().key(key).tag("texts").sqlx_all(&pool, sqlx::query_scalar(sql)).await };
+        let _: Vec<String> = server.run(read).await.unwrap();
+    }
+    assert_eq!(server.texts(), ["webhook 1", "webhook 2", "notice"]);
+    server.run(async { db().invalidate_key("hooks").await }).await.unwrap();
+    assert_eq!(server.texts(), ["notice"]);
+}
+
+#[tokio::test]
 async fn clear_and_flush_erase_the_earlier_values_and_keep_markers_and_newer_values() {
     let Some(server) = Server::new() else { return };
     server.store_all().await;

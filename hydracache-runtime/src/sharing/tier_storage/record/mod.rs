@@ -275,7 +275,8 @@ impl Claim {
 pub(crate) struct Types {
     by_group: Vec<(u8, u64)>,
     /// Also has the builds, each with [`Types::BUILD`] and its last hour in place of a family. So 0.1.34
-    /// keeps them when it rewrites the record.
+    /// keeps them when it rewrites the record. The same holds for the marks of queries, with
+    /// [`Types::QUERY`].
     by_family: Vec<(u64, u64)>,
 }
 
@@ -285,6 +286,9 @@ impl Types {
     const BUILD: u64 = 0x4255_494C << 32;
     /// Each build costs the erasure of a key one more command.
     const MOST_BUILDS: usize = 16;
+    const QUERY: u64 = 0x5155_4552 << 32;
+    /// So does each query of its group. A program that puts values into its SQL has any number of them.
+    pub(crate) const MOST_QUERIES: usize = 512;
 
     /// Empty if the bytes are no such record.
     pub(crate) fn read(stored: &Bytes) -> Self {
@@ -327,6 +331,29 @@ impl Types {
         let running =
             all.filter(move |(family, _)| Self::last_hour(*family).is_some_and(|last| last >= hour));
         running.map(|(_, build)| *build).take(Self::MOST_BUILDS)
+    }
+
+    /// Records the mark of a query whose results have this group and type. Returns whether it was missing.
+    pub(crate) fn add_query(&mut self, group: u8, fingerprint: u64, query: u64) -> bool {
+        let is_new = self.add_to_family(Self::family_of_queries(group, fingerprint), query);
+        let is_query = |(family, _): &(u64, u64)| family >> 32 == Self::QUERY >> 32;
+        let mut excess =
+            self.by_family.iter().filter(|one| is_query(one)).count().saturating_sub(Self::MOST_QUERIES);
+        self.by_family.retain(|one| {
+            let goes = excess > 0 && is_query(one);
+            excess -= usize::from(goes);
+            !goes
+        });
+        is_new
+    }
+
+    /// The hashes in the marks of the queries with this group and type.
+    pub(crate) fn queries(&self, group: u8, fingerprint: u64) -> impl Iterator<Item = u64> {
+        self.of_family(Self::family_of_queries(group, fingerprint))
+    }
+
+    fn family_of_queries(group: u8, fingerprint: u64) -> u64 {
+        Self::QUERY | ((fingerprint >> 32) ^ u64::from(group))
     }
 
     /// `None` for the number of a real family.

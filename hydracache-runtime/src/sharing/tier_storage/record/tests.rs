@@ -114,3 +114,14 @@ fn cut_and_foreign_bytes_are_no_record_and_never_panic() {
         assert_eq!(Record::read(&Bytes::from_static(foreign.as_bytes())), None, "{foreign}");
     }
 }
+
+#[test]
+fn the_oldest_queries_make_room_for_new_ones_and_displace_nothing_else() {
+    let mut types = Types::default();
+    types.add_build(7, 1, 0);
+    (0..3_000).for_each(|query| assert!(types.add_query(1, u64::MAX, query)));
+    assert!(!types.add_query(1, u64::MAX, 2_999));
+    let types = Types::read(&types.write());
+    assert!(types.queries(1, u64::MAX).eq((2_488..3_000).rev()));
+    assert_eq!((types.queries(2, u64::MAX).count(), types.builds(1).next()), (0, Some(7)));
+}
