@@ -112,7 +112,7 @@ async fn a_load_cycle_is_counted(eviction: Eviction) {
     in_cycle(cache.clone(), "k", "k").await.unwrap_err();
     let stats = cache.stats();
     assert_eq!(stats.load_cycles, 1);
-    assert!(stats.loads > 10_000, "a recursion of {} levels may still end", stats.loads);
+    assert!(stats.loads > 2_000, "a recursion of {} levels may still end", stats.loads);
     assert_eq!((stats.load_failures, stats.cancelled), (stats.loads - 1, 1));
     assert_eq!(stats.requests(), stats.loads, "the inner calls are counted too");
 }

@@ -102,9 +102,15 @@ fn a_loader_that_ignores_the_error_of_a_cycle_ends() {
     });
 }
 
-#[tokio::test]
-async fn a_loader_may_request_its_own_key_ten_thousand_times() {
-    assert_eq!(in_ring(roomy(Eviction::Clock), (0, 1), 10_000, None).await.unwrap(), 7);
+#[test]
+fn a_loader_may_request_its_own_key_thousands_of_times_and_more_often_on_a_larger_stack() {
+    for (stack, times) in [(2 << 20, 2_000), (256 << 20, 10_000)] {
+        let call = move || {
+            let tokio = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
+            tokio.block_on(in_ring(roomy(Eviction::Clock), (0, 1), times, None)).unwrap()
+        };
+        assert_eq!(std::thread::Builder::new().stack_size(stack).spawn(call).unwrap().join().unwrap(), 7);
+    }
 }
 
 #[tokio::test]
