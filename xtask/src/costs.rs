@@ -8,6 +8,13 @@ const VALGRIND: Kind = Kind::tool("Valgrind", "valgrind", "valgrind", || servers
 /// Prints all figures, also after one has exceeded its limit.
 pub(crate) fn check() -> anyhow::Result<()> {
     servers::install(&[&VALGRIND])?;
-    let calls = workspace::cargo(&["run", "--release", "--package=hydracache-benches", "--", "--limits"]);
-    workspace::run(calls).and(build_time::check_sizes()).and(build_time::memoize::check())
+    let limits_of = |program| {
+        let command =
+            ["run", "--release", "--package=hydracache-benches", "--bin", program, "--", "--limits"];
+        workspace::run(workspace::cargo(&command))
+    };
+    limits_of("hydracache-benches")
+        .and(limits_of("inputs"))
+        .and(build_time::check_sizes())
+        .and(build_time::memoize::check())
 }
