@@ -238,7 +238,7 @@ async fn a_writer_without_types_reaches_the_lists_of_each_entity_of_a_collection
     #[hydracache(entity = "purser", collection = "cabin_crew")]
     struct Purser(#[hydracache(id)] u64);
 
-    let _types = (Steward(1), Purser(1));
+    std::hint::black_box((Steward(1), Purser(1)));
     let server = hydracache_runtime::testing::InMemoryTier::new();
     let read = async |source: u64| {
         let runtime = runtime_with(HydraCache::local().tier(Markers::leaving_out(None, &server)));

@@ -244,8 +244,9 @@ fn a_write_hides_and_invalidates_in_each_of_many_caches_with_and_without_tags() 
         let caches: Vec<_> = (0..40).map(|_| HydraCache::local().build()).collect();
         let (with_tags, without) = caches.split_at(20);
         let assert_reads = |row, expected| {
-            with_tags.iter().for_each(|cache| assert_eq!(tagged(cache, row), expected));
-            without.iter().for_each(|cache| assert_eq!(untagged(cache, 1, row), expected));
+            for (one, other) in with_tags.iter().zip(without) {
+                assert_eq!([tagged(one, row), untagged(other, 1, row)], [expected; 2]);
+            }
         };
         assert_reads(0, 0);
         let gate = Semaphore::new(0);

@@ -59,7 +59,11 @@ impl Group {
 
     /// The marks of the queries that have stored this type in this group.
     pub(super) fn query_marks_in(self, types: &Types, fingerprint: u64) -> impl Iterator<Item = String> {
-        types.queries(self.number, fingerprint).map(zones::query_mark)
+        // A function may share its group with a `DbCache`.
+        types
+            .queries(self.number, fingerprint)
+            .filter(move |_| self.function.is_none())
+            .map(zones::query_mark)
     }
 
     /// The fingerprints that are listed for this group.
@@ -100,7 +104,8 @@ impl SecondTier {
         {
             let mut listed = self.listed_types.lock();
             // With values in its SQL, a program would rewrite the list for each result.
-            if !listed.contains_key(&listing) && listed.len() >= Types::MOST_QUERIES {
+            let queries = || listed.keys().filter(|one| one.query.is_some()).count();
+            if listing.query.is_some() && !listed.contains_key(&listing) && queries() >= Types::MOST_QUERIES {
                 listing.query = None;
             }
             let until = listed.entry(listing).or_insert(Tick::ALWAYS);
@@ -110,6 +115,8 @@ impl SecondTier {
             // This is set before the calls below, so that concurrent stores do not repeat them.
             *until = now.plus(nanos(self.config.max_ttl / 2));
         }
+        // Only one replacement of the list can win, and a process starts with many new types and queries.
+        let _turn = self.listing_turn.lock().await;
         for _ in 0..ATTEMPTS {
             match self.add_to_list(listing).await {
                 Ok(true) => return,

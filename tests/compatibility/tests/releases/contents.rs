@@ -70,7 +70,8 @@ fn record(name: &str, bytes: &[u8]) -> String {
             let markers = list(rest, marker_name);
             format!("{name}: {letter} {markers:?} {}", digest(rest))
         }
-        // Only the layout: concurrent stores may leave a type out. The names of the values have the types too.
+        // Only the layout: concurrent stores may leave a type out. The names of the values have the types
+        // too.
         'L' => {
             list(rest, |rest| digest(take(rest, 9)));
             let has_families = !rest.is_empty();
@@ -169,8 +170,8 @@ async fn outbox(file: &Path) -> Vec<String> {
     lines
 }
 
-/// The version of redb's file, and the version and the variant of each kind of entry. The fields of the entries
-/// have random ids; `cluster_messages.txt` has the same types with fixed ones.
+/// The version of redb's file, and the version and the variant of each kind of entry. The fields of the
+/// entries have random ids; `cluster_messages.txt` has the same types with fixed ones.
 fn raft_log(file: &Path) -> Vec<String> {
     let mut lines = vec![format!("redb file format {}", fs::read(file).unwrap()[64])];
     let copy = copy_of(file);

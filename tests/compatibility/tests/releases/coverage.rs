@@ -1,5 +1,5 @@
-//! Decides which samples the repository keeps: one for each change in what is stored, from the first release with
-//! that change.
+//! Decides which samples the repository keeps: one for each change in what is stored, from the first release
+//! with that change.
 
 use std::collections::HashMap;
 use std::fs;

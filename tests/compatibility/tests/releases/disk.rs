@@ -1,7 +1,7 @@
 //! Today's code uses the folders that earlier releases wrote.
 //!
-//! The sample has the calls `disk_page(1)` to `disk_page(5)`, and then an invalidation of the tag of 5. Its values were
-//! given no expiry afterwards.
+//! The sample has the calls `disk_page(1)` to `disk_page(5)`, and then an invalidation of the tag of 5. Its
+//! values were given no expiry afterwards.
 
 use std::fs;
 use std::path::Path;
@@ -44,7 +44,8 @@ fn folders_of_the_disk_tier() {
         cache.invalidate_tag("profile:2").wait_blocking().unwrap();
         assert_eq!([1, 2, 3, 4, 5].map(|id| loads(folder.path(), id)), [0, 2, 0, 0, 2]);
 
-        // A process of the previous release must understand our reports: a length, 16 random bytes, a name, a checksum.
+        // A process of the previous release must understand our reports: a length, 16 random bytes, a name, a
+        // checksum.
         let changes = fs::read(folder.path().join("hydracache-disk-1/changes")).unwrap();
         let (record, checksum) = changes[changes.len() - 47..].split_at(39);
         assert_eq!((&record[..4], &record[20..]), (&[19, 0, 0, 0][..], &b"default:t:profile:2"[..]));

@@ -1,4 +1,5 @@
-//! Records since `d62a13fe`, with entities and terms. The samples have the source `a`, and the tests have `b`.
+//! Records since `d62a13fe`, with entities and terms. The samples have the source `a`, and the tests have
+//! `b`.
 
 use std::time::Duration;
 

@@ -1,5 +1,5 @@
-//! Today's code applies the stored settings files and variables. Each test runs again in a child process for each
-//! sample, because that process can have its own variables.
+//! Today's code applies the stored settings files and variables. Each test runs again in a child process for
+//! each sample, because that process can have its own variables.
 
 use std::path::Path;
 use std::sync::atomic::AtomicU64;
@@ -15,7 +15,8 @@ use crate::stored::samples;
 
 const CHILD: &str = "HAS_SAMPLE_SETTINGS";
 
-/// Runs a test of this module with the variables of each `.env` sample, or with each `.toml` sample as its file.
+/// Runs a test of this module with the variables of each `.env` sample, or with each `.toml` sample as its
+/// file.
 fn run_with_samples(test: &str, names: &[&str]) {
     for sample in names.iter().flat_map(|name| samples(name)) {
         let variables = if sample.extension().unwrap() == "toml" {

@@ -1,5 +1,5 @@
-//! Today's code uses what releases since `1ec29d25` left in Redis and on the disk. The samples have the source `a`, and the
-//! tests have the source `b`.
+//! Today's code uses what releases since `1ec29d25` left in Redis and on the disk. The samples have the
+//! source `a`, and the tests have the source `b`.
 
 use std::collections::HashMap;
 use std::fs;
@@ -75,7 +75,8 @@ async fn redis_records_with_many_tags() {
     }
 }
 
-/// Up to 0.1.34, these records have the keys of a `memory_only` function in plain text, and then their digests.
+/// Up to 0.1.34, these records have the keys of a `memory_only` function in plain text, and then their
+/// digests.
 #[tokio::test]
 async fn a_secret_key_invalidates_the_records_that_were_made_of_it() {
     for sample in samples("redis_many_tags.txt") {

@@ -1,5 +1,5 @@
-//! Rows and lists with 1 % writes. A write changes a price, moves a row to another shelf, inserts it or deletes
-//! it. The same requests run with four styles of attributes.
+//! Rows and lists with 1 % writes. A write changes a price, moves a row to another shelf, inserts it or
+//! deletes it. The same requests run with four styles of attributes.
 
 use std::collections::BTreeMap;
 use std::sync::Mutex;

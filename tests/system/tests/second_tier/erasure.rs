@@ -90,6 +90,21 @@ async fn it_erases_the_result_of_each_query_with_that_key() {
 }
 
 #[tokio::test]
+async fn also_if_many_queries_were_first_stored_at_once() {
+    let Some(server) = Server::new() else { return };
+    let pool = sqlx::SqlitePool::connect("sqlite::memory:").await.unwrap();
+    let db = || hydracache_db::DbCache::new(cache(), "db");
+    let read = async |number: u32| -> Vec<String> {
+        let sql = sqlx::AssertSqlSafe(format!("select 'text of notice {number}'"));
+        db().cached().key("notices").tag("texts").sqlx_all(&pool, sqlx::query_scalar(sql)).await.unwrap()
+    };
+    server.run(futures_util::future::join_all((0..20).map(&read))).await;
+    assert_eq!(server.texts(), ["notice"]);
+    server.run(async { db().invalidate_key("notices").await }).await.unwrap();
+    assert_eq!(server.texts(), [""; 0]);
+}
+
+#[tokio::test]
 async fn clear_and_flush_erase_the_earlier_values_and_keep_markers_and_newer_values() {
     let Some(server) = Server::new() else { return };
     server.store_all().await;
