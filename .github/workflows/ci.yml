@@ -14,7 +14,7 @@ concurrency:
 
 env:
   # The minimum version. The expected errors of the compiler and its JSON are those of this one.
-  RUSTUP_TOOLCHAIN: "1.95"
+  RUSTUP_TOOLCHAIN: "1.100"
 
 jobs:
   linux:
@@ -26,7 +26,7 @@ jobs:
     runs-on: ubuntu-24.04
     # Debian has the servers and the browser as packages, and the tests install them as root.
     container:
-      image: rust:1.95-bookworm
+      image: rust:1.100-bookworm
       options: --init
     # Room for a cold run of all parts on two cores. CONTRIBUTING.md has its time.
     timeout-minutes: 90
@@ -78,7 +78,7 @@ jobs:
     timeout-minutes: 30
     steps:
       - uses: actions/checkout@v4
-      - run: rustup toolchain install 1.95 --profile minimal
+      - run: rustup toolchain install 1.100 --profile minimal
       - uses: Swatinem/rust-cache@v2
         with:
           save-if: ${{ github.ref == 'refs/heads/main' }}

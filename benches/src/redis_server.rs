@@ -80,7 +80,7 @@ impl Connection {
             return postcard::from_bytes(&bytes).expect("the key has this type");
         }
         let value = load.await;
-        let bytes = postcard::to_stdvec(&value).expect("the value can be encoded");
+        let bytes = postcard::to_vec(&value).expect("the value can be encoded");
         self.send::<()>(cmd("SETEX").arg(&key).arg(300).arg(bytes)).await;
         value
     }

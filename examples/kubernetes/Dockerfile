@@ -1,5 +1,5 @@
 # From the root of the repository: docker build --file examples/kubernetes/Dockerfile --tag orders:1 .
-FROM rust:1.95-bookworm AS build
+FROM rust:1.100-bookworm AS build
 WORKDIR /source
 COPY . .
 RUN cargo build --release --locked --package hydracache-examples --features cluster --bin kubernetes

@@ -17,6 +17,8 @@ use hydracache::prelude::*;
 use hydracache_runtime::{PlantedBug, plant};
 
 const READERS: usize = 3;
+
+/// The writes of one race. `HYDRACACHE_RUNNING_WRITES` sets them for the races without a bug.
 const WRITES: usize = 300;
 
 /// Threads may miss the short window of a bug by chance, but not in this many races.
@@ -105,8 +107,12 @@ fn cancelled() {
     Runtime::current().default_cache().sweep();
 }
 
-/// The number of old reads.
-fn race(write: fn(), read: fn() -> u64) -> u64 {
+struct Counts {
+    reads: u64,
+    old: u64,
+}
+
+fn race(writes: usize, write: fn(), read: fn() -> u64) -> Counts {
     let cache = || HydraCache::local().abandoned_write_timeout(Duration::from_nanos(1));
     let runtime =
         Runtime::builder().cache(cache()).named("pages", cache().name("pages").build()).build().unwrap();
@@ -122,7 +128,7 @@ fn race(write: fn(), read: fn() -> u64) -> u64 {
     };
     thread::scope(|threads| {
         let readers = [(); READERS].map(|()| threads.spawn(|| runtime.sync_scope(check)));
-        for _ in 0..WRITES {
+        for _ in 0..writes {
             runtime.sync_scope(write);
             // Between two writes, the value is cached again.
             let enough = reads.load(SeqCst) + 2 * READERS as u64;
@@ -132,15 +138,18 @@ fn race(write: fn(), read: fn() -> u64) -> u64 {
         }
         has_ended.store(true, SeqCst);
     });
-    old.into_inner()
+    Counts { reads: reads.into_inner(), old: old.into_inner() }
 }
 
 fn holds_and_notices(bug: PlantedBug, write: fn(), read: fn() -> u64) {
     static TURN: Mutex<()> = Mutex::new(());
     let _turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
-    assert_eq!(race(write, read), 0, "old reads without the bug");
+    let writes = std::env::var("HYDRACACHE_RUNNING_WRITES").map_or(WRITES, |text| text.parse().unwrap());
+    let Counts { reads, old } = race(writes, write, read);
+    println!("{reads} reads, {old} stale");
+    assert_eq!(old, 0, "old reads without the bug");
     let _planted = plant(bug);
-    assert!((0..TRIES).any(|_| race(write, read) > 0), "{bug:?} was not detected");
+    assert!((0..TRIES).any(|_| race(WRITES, write, read).old > 0), "{bug:?} was not detected");
 }
 
 #[test]

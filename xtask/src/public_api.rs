@@ -43,7 +43,7 @@ mod tests {
     #[test]
     fn a_hidden_crate_is_found_anywhere_in_an_item() {
         assert!(is_leak("pub fn Tag::text(&self) -> Option<&smol_str::SmolStr>"));
-        assert!(is_leak("impl From<smallvec::SmallVec<[Tag; 2]>> for TagSet"));
+        assert!(is_leak("impl From<smallvec::SmallVec<Tag, 2>> for TagSet"));
         assert!(is_leak("pub use Event from event_listener"));
         assert!(!is_leak("pub fn Eviction::like_quick_cache() -> bytes::Bytes"));
     }

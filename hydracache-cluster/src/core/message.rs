@@ -106,7 +106,7 @@ pub enum Message {
 impl Message {
     /// The bytes of the message. `cluster` is a random number that all nodes of a cluster share.
     pub fn encode(&self, cluster: u128) -> Vec<u8> {
-        let bytes = postcard::to_stdvec(&(cluster, self));
+        let bytes = postcard::to_vec(&(cluster, self));
         bytes.expect("a vector accepts any number of bytes, and raft messages have all required fields")
     }
 
@@ -116,8 +116,8 @@ impl Message {
     /// [`ErrorKind::OtherCluster`] for a message of another cluster. Authenticate the sender first; see
     /// [`RaftMessage`].
     pub fn decode(cluster: u128, bytes: &Bytes) -> Result<Self, Error> {
-        let unknown = |error: postcard::Error| {
-            let text = format!("this is not a message of this version of the protocol ({error})");
+        let unknown = |error| {
+            let text = format!("this is not a message of this version of the protocol ({error:?})");
             Error::new(ErrorKind::Decode, text)
         };
         let (sender, message) = postcard::take_from_bytes::<u128>(bytes).map_err(unknown)?;

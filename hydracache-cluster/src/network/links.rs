@@ -111,7 +111,7 @@ impl Link {
             let found = self.directory.borrow().address_of(self.to);
             self.last_address = found.or(self.last_address);
             let Some(address) = self.last_address else { continue };
-            let batch = postcard::to_stdvec(&Batch { from: self.from, messages });
+            let batch = postcard::to_vec(&Batch { from: self.from, messages });
             let body = Bytes::from(batch.expect("a vector accepts any number of bytes"));
             // Each message contains the id of its cluster, so a stranger at this address ignores it.
             let sent = self.client.post(address, None, MESSAGES, body, LIMIT).await;

@@ -96,7 +96,7 @@ impl ClusterLoads for PeerLoads {
             position: self.shared.gate.position(),
             timeout: call.timeout,
         };
-        let body = Bytes::from(postcard::to_stdvec(&question).expect("a vector accepts any number of bytes"));
+        let body = Bytes::from(postcard::to_vec(&question).expect("a vector accepts any number of bytes"));
         let (client, places) = (self.client.clone(), Arc::clone(&self.places));
         let limit = call.timeout.saturating_add(ON_THE_WAY);
         let (mut directory, node_id) = (self.directory.clone(), call.node_id.clone());
@@ -164,7 +164,7 @@ impl Answering {
     /// Runs a call for another node, or returns the cached value.
     pub(super) async fn answer(&self, shared: &Shared, body: &[u8]) -> Result<Bytes, (StatusCode, String)> {
         let question: Question = postcard::from_bytes(body)
-            .map_err(|error| (StatusCode::BAD_REQUEST, format!("this is not a call: {error}")))?;
+            .map_err(|error| (StatusCode::BAD_REQUEST, format!("this is not a call: {error:?}")))?;
         let Ok(_place) = self.running.try_acquire() else {
             return Err((StatusCode::SERVICE_UNAVAILABLE, "this node runs too many calls".to_owned()));
         };
@@ -208,7 +208,7 @@ impl Answering {
         };
         let answer =
             Answer { value: value.value().clone(), fingerprint: value.fingerprint(), age: value.age() };
-        let mut body = postcard::to_stdvec(&answer).expect("a vector accepts any number of bytes");
+        let mut body = postcard::to_vec(&answer).expect("a vector accepts any number of bytes");
         body.extend_from_slice(value.dependencies());
         Ok(body.into())
     }
@@ -260,7 +260,7 @@ mod tests {
                 position,
                 timeout: Duration::from_secs(60),
             };
-            let answer = answering.answer(&shared, &postcard::to_stdvec(&question).unwrap()).await;
+            let answer = answering.answer(&shared, &postcard::to_vec(&question).unwrap()).await;
             answer.map(drop).map_err(|(status, _)| status)
         };
         assert_eq!(

@@ -13,7 +13,7 @@ use super::peer_loads::{Answer, Question};
 
 fn read<T: Debug + Serialize + DeserializeOwned>(body: &[u8]) -> String {
     let read: T = postcard::from_bytes(body).unwrap();
-    assert_eq!(postcard::to_stdvec(&read).unwrap(), body);
+    assert_eq!(postcard::to_vec(&read).unwrap(), body);
     format!("{read:?}")
 }
 

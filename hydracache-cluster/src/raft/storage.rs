@@ -91,7 +91,7 @@ impl Storage for Log {
         (metadata.index, metadata.term) = (self.applied.index, self.applied.term);
         metadata.set_conf_state(conf_state(&self.applied.members));
         let state = (self.applied.members.epoch, &self.applied.registry);
-        snapshot.data = postcard::to_stdvec(&state).expect("a vector accepts any number of bytes").into();
+        snapshot.data = postcard::to_vec(&state).expect("a vector accepts any number of bytes").into();
         Ok(snapshot)
     }
 }

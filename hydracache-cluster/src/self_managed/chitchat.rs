@@ -101,7 +101,7 @@ impl fmt::Debug for ChitchatDiscovery {
 #[async_trait]
 impl ClusterDiscovery for ChitchatDiscovery {
     async fn announce(&self, candidate: ClusterCandidate) -> CacheResult<()> {
-        let bytes = postcard::to_stdvec(&candidate).expect("a vector accepts any number of bytes");
+        let bytes = postcard::to_vec(&candidate).expect("a vector accepts any number of bytes");
         self.tell(format!("{CANDIDATE}{}", candidate.node_id()), hex::encode(&bytes)).await;
         Ok(())
     }

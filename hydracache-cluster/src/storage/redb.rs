@@ -169,11 +169,11 @@ fn builder() -> Builder {
 }
 
 fn encode(value: &impl Serialize) -> Vec<u8> {
-    postcard::to_stdvec(value).expect("a vector accepts any number of bytes")
+    postcard::to_vec(value).expect("a vector accepts any number of bytes")
 }
 
 fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, redb::Error> {
-    postcard::from_bytes(bytes).map_err(|error| redb::Error::Corrupted(error.to_string()))
+    postcard::from_bytes(bytes).map_err(|error| redb::Error::Corrupted(format!("{error:?}")))
 }
 
 /// Makes sure that a new file is still there after a power failure.

@@ -52,5 +52,5 @@ pub(crate) fn check_token(given: Option<&HeaderValue>, expected: &[u8]) -> Resul
 
 pub(crate) fn read_body<T: DeserializeOwned>(body: &[u8]) -> Result<T, Refusal> {
     postcard::from_bytes(body)
-        .map_err(|error| (StatusCode::BAD_REQUEST, format!("the body cannot be read: {error}")))
+        .map_err(|error| (StatusCode::BAD_REQUEST, format!("the body cannot be read: {error:?}")))
 }

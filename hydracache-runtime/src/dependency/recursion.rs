@@ -27,7 +27,7 @@ const MAX_OTHER_FUNCTIONS: usize = 16;
 /// The functions whose loaders are around a load. Its own function is the last one.
 ///
 /// The loads of one function share an `S`.
-pub(crate) struct Recursions<V, S>(SmallVec<[SharedLevel<V, S>; 2]>);
+pub(crate) struct Recursions<V, S>(SmallVec<SharedLevel<V, S>, 2>);
 
 /// `Level` is generic over the whole `Arc`, so that its derived `Clone` does not need `S: Clone`.
 type SharedLevel<V, S> = Level<Arc<Shared<V, S>>>;

@@ -138,7 +138,7 @@ pub(crate) struct Parts {
 /// Which entries an event concerns.
 #[derive(Debug)]
 pub(super) enum Concerns {
-    Entry { key: CacheKey, tags: SmallVec<[SmolStr; 2]> },
+    Entry { key: CacheKey, tags: SmallVec<SmolStr, 2> },
     Tag(SmolStr),
     Namespace(SmolStr),
     Prefix(SmolStr),

@@ -48,7 +48,7 @@ pub struct WriteReceipt<T = ()> {
     /// The result in this process. `None` only after the future has returned it.
     local: Option<CacheResult<T>>,
     /// One for each cache that publishes it.
-    published: SmallVec<[Ticket; 1]>,
+    published: SmallVec<Ticket, 1>,
 }
 
 impl<T> WriteReceipt<T> {

@@ -8,7 +8,7 @@ use std::process::Command;
 use std::{env, fs};
 
 /// The version that recorded the `.stderr` files. The workflows use it too.
-const RECORDED_BY: &str = "rustc 1.95.";
+const RECORDED_BY: &str = "rustc 1.100.";
 
 /// The directory of the copies, in the process that records their errors.
 const COPIES: &str = "HYDRACACHE_TEST_COPIES";

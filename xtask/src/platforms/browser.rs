@@ -10,7 +10,7 @@ use crate::servers::{Servers, conda};
 use crate::workspace;
 
 /// With a compiled `std`, as users have it: the depth of a recursion depends on that.
-const RUST: conda::Package = conda::Package::new("rust=1.96 rust-std-wasm32-unknown-unknown=1.96", "rustc");
+const RUST: conda::Package = conda::Package::new("rust=1.100 rust-std-wasm32-unknown-unknown=1.100", "rustc");
 
 const TARGET: &str = "wasm32-unknown-unknown";
 

@@ -73,7 +73,8 @@ For a single race, start them with `cargo xtask servers`, and end the command wi
         promises = lines(|(Race { name, promise, how, .. }, _)| format!("| {name} | {promise} | {how} |\n")),
         command = command(plan),
         tests = lines(|(Race { name, program, filter, count: (variable, usual), .. }, _)| {
-            format!("| {name} | `--test {program} {filter}` | `{variable}={usual}` |\n")
+            let arguments = format!("--test {program} {filter}");
+            format!("| {name} | `{}` | `{variable}={usual}` |\n", arguments.trim_end())
         }),
     )
 }

@@ -27,6 +27,14 @@ pub(super) const RACES: &[Race] = &[
         count: ("HYDRACACHE_ROUNDS", "100000"),
     },
     Race {
+        name: "running writes",
+        promise: "In one process, no read is older than a commit, even while its write is still running.",
+        how: "Threads make blocking, async, nested and bulk calls, while a write commits and then returns or is cancelled.",
+        program: "running_writes",
+        filter: "",
+        count: ("HYDRACACHE_RUNNING_WRITES", "10000"),
+    },
+    Race {
         name: "nested calls",
         promise: "An invalidation also applies to each value computed from the stale one.",
         how: "Threads read three levels of cached functions, while the lowest is invalidated.",

@@ -23,7 +23,7 @@ pub(super) const REDIS_6: Package = Package::new("redis-server=6", "redis-server
 pub(super) const VALKEY: Package = Package::new("valkey-server=9", "valkey-server");
 
 /// Also has rust-analyzer and the tools for coverage.
-pub(crate) const RUST: Package = Package::new("rust=1.95 rust-src=1.95", "cargo");
+pub(crate) const RUST: Package = Package::new("rust=1.100 rust-src=1.100", "cargo");
 
 impl Package {
     pub(crate) const fn new(specification: &'static str, program: &'static str) -> Self {

@@ -46,7 +46,7 @@ const QUICK: &[Job] = &[
 const PACKAGES: &[Job] = &[
     Job::script("programs that depend on the packages, by git and by path", &[".ci/check-packages", "all"]),
     Job::script("the packages under another name", &[".ci/check-packages", "renamed"]),
-    Job::script("`hydracache-memoize` alone, with its oldest Rust", &[".ci/check-packages", "memoize"]),
+    Job::script("`hydracache-memoize` alone", &[".ci/check-packages", "memoize"]),
     Job::script("the oldest versions of dependencies", &[".ci/check-minimum"]),
     Job::xtask("the Rust that the newest dependencies need", &["check-rust-version"]),
     Job::script("the manifests of Kubernetes and the alert rules", &[".ci/check-manifests"]),

@@ -107,7 +107,7 @@ async fn cached_text(id: u64) -> String {
 }
 
 fn encoded<V: Serialize>(value: &V) -> Vec<u8> {
-    postcard::to_stdvec(value).expect("the value can be encoded")
+    postcard::to_vec(value).expect("the value can be encoded")
 }
 
 fn decoded<V: DeserializeOwned>(bytes: Vec<u8>) -> V {

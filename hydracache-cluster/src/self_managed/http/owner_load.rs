@@ -60,7 +60,7 @@ impl OwnerLoadDescriptor {
     /// can.
     pub fn arg(mut self, name: impl Into<String>, value: impl Serialize) -> Self {
         let name = name.into();
-        let bytes = postcard::to_stdvec(&value)
+        let bytes = postcard::to_vec(&value)
             .unwrap_or_else(|error| panic!("the argument `{name}` cannot be serialized: {error}"));
         self.arguments.push((name, bytes));
         self
@@ -111,7 +111,7 @@ impl OwnerLoadRequest {
         postcard::from_bytes(self.load.argument(name)?).map_err(|error| {
             let loader = &self.load.loader;
             let wanted = std::any::type_name::<T>();
-            CacheError::Backend(format!("the argument `{name}` of `{loader}` is no `{wanted}`: {error}"))
+            CacheError::Backend(format!("the argument `{name}` of `{loader}` is no `{wanted}`: {error:?}"))
         })
     }
 

@@ -30,6 +30,6 @@ impl Question {
     }
 
     pub(super) fn encode(&self) -> Bytes {
-        postcard::to_stdvec(self).expect("a vector accepts any number of bytes").into()
+        postcard::to_vec(self).expect("a vector accepts any number of bytes").into()
     }
 }

@@ -18,7 +18,7 @@ pub(crate) struct Window {
     targets: Arc<Write>,
     place: &'static Location<'static>,
     /// Held weakly, or a long write would keep the cache of each request.
-    caches: SmallVec<[Weak<Engine>; 1]>,
+    caches: SmallVec<Weak<Engine>, 1>,
     adopters: Option<Arc<Adopters>>,
 }
 

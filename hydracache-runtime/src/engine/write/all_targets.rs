@@ -45,7 +45,7 @@ pub(super) fn write_all(
     change_memory: &mut dyn FnMut(usize, InCache<'_>) -> CacheResult<()>,
 ) -> WriteReceipt {
     let is_needed = |(_, (engine, what, _)): &(_, &InCache<'_>)| !engine.is_needless(what);
-    let targets: SmallVec<[_; 4]> = targets.iter().enumerate().filter(is_needed).collect();
+    let targets: SmallVec<_, 4> = targets.iter().enumerate().filter(is_needed).collect();
     // A load that begins between two targets could read an entry that has not had its turn. While this guard
     // lives, such a load stores nothing.
     let _atomic =
@@ -88,6 +88,6 @@ pub(super) fn write_all(
 impl Engine {
     /// [`invalidate_all`] in one cache.
     pub(crate) fn invalidate_all(&self, all: &[CacheInvalidation], by: Initiator<'_>) -> WriteReceipt {
-        invalidate_all(&all.iter().map(|what| (self, what, by)).collect::<SmallVec<[_; 4]>>())
+        invalidate_all(&all.iter().map(|what| (self, what, by)).collect::<SmallVec<_, 4>>())
     }
 }

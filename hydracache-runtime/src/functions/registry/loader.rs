@@ -144,7 +144,7 @@ pub(crate) fn not_provided(site: &CallSite, what: &str) -> String {
 
 /// Serializes arguments or a value (with postcard).
 pub(crate) fn encode(name: &str, what: &str, value: &impl Serialize) -> CacheResult<Bytes> {
-    let bytes = postcard::to_allocvec(value);
+    let bytes = postcard::to_vec(value);
     bytes.map(Bytes::from).map_err(|error| {
         Error::new(ErrorKind::Encode, format!("loader `{name}`: {what} cannot be serialized: {error}"))
     })
@@ -166,7 +166,7 @@ pub(crate) fn decode_first<'a, T: DeserializeOwned>(
 ) -> CacheResult<(T, &'a [u8])> {
     postcard::take_from_bytes(bytes).map_err(|error| {
         let ty = std::any::type_name::<T>();
-        let message = format!("loader `{name}`: {what} cannot be deserialized as `{ty}`: {error}");
+        let message = format!("loader `{name}`: {what} cannot be deserialized as `{ty}`: {error:?}");
         Error::new(ErrorKind::Decode, message)
     })
 }

@@ -123,7 +123,7 @@ impl Weighter<StoreKey, Arc<Entry>> for ByWeight {
 struct CollectEvicted;
 
 #[derive(Default)]
-struct Evicted(smallvec::SmallVec<[(StoreKey, Arc<Entry>); 2]>);
+struct Evicted(smallvec::SmallVec<(StoreKey, Arc<Entry>), 2>);
 
 impl Lifecycle<StoreKey, Arc<Entry>> for CollectEvicted {
     type RequestState = Evicted;

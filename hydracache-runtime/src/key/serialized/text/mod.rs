@@ -79,7 +79,7 @@ enum Maps {
 struct ToText {
     text: String,
     /// The parts of all unfinished values that may need sorting, those of the innermost value last.
-    spans: SmallVec<[Span; 8]>,
+    spans: SmallVec<Span, 8>,
     maps: Maps,
     has_lost_order: bool,
 }

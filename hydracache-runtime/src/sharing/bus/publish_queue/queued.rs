@@ -29,7 +29,7 @@ pub(super) struct Queued {
     /// How many of its invalidations are those of a `put` and go without their mark.
     pub(super) unmarked_puts: u64,
     /// Each with the start of its wait, the oldest first.
-    pub(super) resolvers: SmallVec<[(Instant, Resolver); 1]>,
+    pub(super) resolvers: SmallVec<(Instant, Resolver), 1>,
 }
 
 impl Queued {
