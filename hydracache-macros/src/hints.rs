@@ -35,7 +35,7 @@ pub(crate) fn insert(hints: Option<TokenStream>, function: TokenStream) -> Token
     if let Some(TokenTree::Group(body)) = tokens.last_mut() {
         let statements = Vec::from_iter(body.stream());
         let attributes =
-            statements.chunks_exact(3).take_while(|it| is_punct(&it[0], '#') && is_punct(&it[1], '!'));
+            statements.as_chunks::<3>().0.iter().take_while(|it| is_punct(&it[0], '#') && is_punct(&it[1], '!'));
         let (attributes, statements) = statements.split_at(3 * attributes.count());
         let mut hinted = Group::new(body.delimiter(), quote!(#(#attributes)* #hints #(#statements)*));
         hinted.set_span(body.span());

@@ -26,7 +26,7 @@ pub(crate) fn write(name: &str, repository: Option<&str>) -> anyhow::Result<()> 
         "the packages have no repository, so crates.io would drop the links and pictures of the README: add \
          `--repository URL`",
     )?;
-    let crates: Vec<String> = published.iter().map(|package| package.name.clone()).collect();
+    let crates: Vec<String> = published.iter().map(|package| package.name.to_string()).collect();
     let name = Name::new(name, &crates, &fs::read_to_string(root.join("Cargo.lock"))?)?;
 
     let mut originals = cargo_package();

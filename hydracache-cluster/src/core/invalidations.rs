@@ -35,7 +35,7 @@ impl Invalidations {
 
     /// The data of a log entry.
     pub(super) fn to_entry(&self) -> Vec<u8> {
-        let data = postcard::to_extend(self, vec![VERSION]);
+        let data = postcard::serialize_with_flavor(self, vec![VERSION]);
         data.expect("a vector accepts any number of bytes")
     }
 

@@ -68,7 +68,7 @@ pub struct NodeStart {
 impl NodeChange {
     /// The data of a log entry.
     pub(crate) fn to_entry(&self) -> Vec<u8> {
-        postcard::to_extend(self, vec![VERSION]).expect("a vector accepts any number of bytes")
+        postcard::serialize_with_flavor(self, vec![VERSION]).expect("a vector accepts any number of bytes")
     }
 
     /// Whether the data of a log entry is a change that this version knows.

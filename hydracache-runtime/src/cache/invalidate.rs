@@ -27,7 +27,7 @@ impl HydraCache {
         I: IntoIterator,
         I::Item: AsRef<str>,
     {
-        let mut all = smallvec::SmallVec::<[_; 2]>::new();
+        let mut all = smallvec::SmallVec::<_, 2>::new();
         for tag in tags {
             all.extend(targets_of_tag(tag.as_ref()));
         }

@@ -29,7 +29,7 @@ pub(crate) fn build(mut command: Command) -> anyhow::Result<Vec<TestProgram>> {
         let Ok(Message::CompilerArtifact(built)) = message else { continue };
         let Some(path) = built.executable.filter(|_| built.profile.test) else { continue };
         let package = members.iter().find(|package| package.id == built.package_id);
-        let package = package.context("cargo has built a test of another workspace")?.name.clone();
+        let package = package.context("cargo has built a test of another workspace")?.name.to_string();
         let (name, count, seconds) = (built.target.name, programs.len() + 1, began.elapsed().as_secs());
         if !built.fresh {
             println!("{:>12} test program {count}: {name} of {package}, after {seconds} s", "Built");

@@ -93,14 +93,14 @@ impl ArgumentsToSend {
     /// Appends the argument in each format that has not failed yet.
     fn add_erased(&mut self, name: &str, argument: &dyn erased_serde::Serialize) {
         if let Some(written) = self.postcard.take() {
-            self.postcard = postcard::to_extend(argument, written).ok();
+            self.postcard = postcard::serialize_with_flavor(argument, written).ok();
         }
         let Ok(written) = &mut self.fallback else { return };
         let mut bytes = Vec::new();
         self.fallback = match MessagePackCodec.encode(argument, &mut bytes) {
             Ok(()) => {
                 // Postcard puts the length before the bytes.
-                Ok(postcard::to_extend(&bytes, std::mem::take(written)).expect("a vector accepts any bytes"))
+                Ok(postcard::serialize_with_flavor(&bytes, std::mem::take(written)).expect("a vector accepts any bytes"))
             }
             Err(error) => {
                 let message = format!(

@@ -50,7 +50,7 @@ pub(super) fn write_all(
     // lives, such a load stores nothing.
     let _atomic =
         AtomicInvalidation::new(targets.iter().map(|(_, (engine, what, _))| (&engine.invalidating, *what)));
-    let mut messages = SmallVec::<[Message<'_>; 1]>::new();
+    let mut messages = SmallVec::<Message<'_>, 1>::new();
     let mut positions = Positions::default();
     let mut local = Ok(());
     let mut panicked = None;
