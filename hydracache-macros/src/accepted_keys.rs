@@ -91,7 +91,7 @@ impl Case {
     }
 
     fn attribute_of_block(&self) -> String {
-        self.of_block.map(|receiver| format!("receiver = {receiver}")).unwrap_or_default()
+        self.of_block.map_or_default(|receiver| format!("receiver = {receiver}"))
     }
 
     /// The inputs that the attributes do not skip, as the body reads them.

@@ -34,8 +34,11 @@ pub(crate) fn insert(hints: Option<TokenStream>, function: TokenStream) -> Token
     let mut tokens = Vec::from_iter(function);
     if let Some(TokenTree::Group(body)) = tokens.last_mut() {
         let statements = Vec::from_iter(body.stream());
-        let attributes =
-            statements.as_chunks::<3>().0.iter().take_while(|it| is_punct(&it[0], '#') && is_punct(&it[1], '!'));
+        let attributes = statements
+            .as_chunks::<3>()
+            .0
+            .iter()
+            .take_while(|it| is_punct(&it[0], '#') && is_punct(&it[1], '!'));
         let (attributes, statements) = statements.split_at(3 * attributes.count());
         let mut hinted = Group::new(body.delimiter(), quote!(#(#attributes)* #hints #(#statements)*));
         hinted.set_span(body.span());
@@ -87,7 +90,7 @@ fn help(rows: &[(&str, &str)], option: &str) -> Option<String> {
     let mut cells = row.split(" | ");
     let example = cells.next()?;
     let meaning = cells.next()?;
-    let default = cells.next().map(|default| format!("\n\nDefault: {default}.")).unwrap_or_default();
+    let default = cells.next().map_or_default(|default| format!("\n\nDefault: {default}."));
     Some(format!("{example}\n\n{meaning}{default}").replace("\\|", "|"))
 }
 

@@ -93,7 +93,7 @@ impl Owned {
             // The fix mode also adds its tags to a list of tags by hand. Without the last one from the
             // result, its `new_row` would not compile.
             let is_owned = |tag: &String| is_owned(tag) && !uses_result(tag);
-            let list = list_in(list).map(|list| elements(list.stream())).unwrap_or_default();
+            let list = list_in(list).map_or_default(|list| elements(list.stream()));
             self.text.extend(texts_to_remove(&list, |at| tags.get(at).is_some_and(is_owned)));
             tags.retain(is_owned);
             self.tags.extend(tags);

@@ -144,7 +144,7 @@ fn clock_of<'a>(program: &Program<'a>, id: FunctionId) -> Option<&'a str> {
     let of_inner =
         read.follows.iter().filter(|&&inner| has_closure(inner)).find_map(|inner| program.reads[inner].clock);
     let inherits = || {
-        let all = program.cached_attribute(id).map(options).unwrap_or_default();
+        let all = program.cached_attribute(id).map_or_default(options);
         !all.iter().any(|option| option.iter().map(ToString::to_string).eq(["inherit_ttl", "=", "false"]))
     };
     read.clock.or(of_inner.filter(|_| !inherits()))

@@ -47,7 +47,7 @@ impl Scope<'_> {
         // `Arc::new`.
         let mut types = self.resolve(&path);
         types.extend(self.resolve(&path[..path.len() - 1]));
-        types.extend(call.args.first().map(|argument| self.types_of(argument)).unwrap_or_default());
+        types.extend(call.args.first().map_or_default(|argument| self.types_of(argument)));
         types
     }
 

@@ -74,7 +74,7 @@ impl Scope<'_> {
                 (Expr::MethodCall(call), _) => {
                     self.methods_of(&self.types_of(&call.receiver), &name, call.args.len() + 1)
                 }
-                (_, path) => self.functions_at(&path.map(words).unwrap_or_default(), None),
+                (_, path) => self.functions_at(&path.map_or_default(words), None),
             };
             own.is_empty() || own.into_iter().any(|id| self.may_run_given_text(id))
         })

@@ -115,7 +115,7 @@ impl<'a> Walk<'a> {
         self.found.prepares_statement |= name.starts_with("prepare");
         if matches!(name, "commit" | "commit_transaction") {
             self.found.commits = true;
-            let variables = receiver.or(arguments.first()).map(variables_in).unwrap_or_default();
+            let variables = receiver.or(arguments.first()).map_or_default(variables_in);
             // Before its `begin`, the name has meant something else, as in `let mut db = db.begin()`.
             let begun = self.begun.iter().rfind(|(variable, _)| variables == [&**variable]);
             let start = begun.map_or(0, |(_, calls)| *calls);

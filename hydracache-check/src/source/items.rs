@@ -114,7 +114,7 @@ impl Source {
         let owner = Owner {
             name: Some(name_of_type(&block.self_ty)),
             self_type: Some((*block.self_ty).clone()),
-            trait_path: block.trait_.as_ref().map(|(path, _)| words(path)).unwrap_or_default(),
+            trait_path: block.trait_.as_ref().map_or_default(|(path, _)| words(path)),
             generics: block.generics.clone(),
             attributes: block.attrs.clone(),
         };

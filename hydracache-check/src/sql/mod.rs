@@ -229,7 +229,7 @@ fn lower(name: &Ident) -> String {
 }
 
 fn unqualified(name: &ObjectName) -> String {
-    name.0.last().and_then(|part| part.as_ident()).map(lower).unwrap_or_default()
+    name.0.last().and_then(|part| part.as_ident()).map_or_default(lower)
 }
 
 fn qualifier(name: &ObjectName) -> Option<String> {

@@ -58,7 +58,7 @@ impl SharedDetails {
 
 impl DatabaseErrorInformation for SharedDetails {
     fn message(&self) -> &str {
-        self.inner().map(|details| details.message()).unwrap_or_default()
+        self.inner().map_or_default(|details| details.message())
     }
 
     fn details(&self) -> Option<&str> {

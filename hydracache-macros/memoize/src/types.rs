@@ -32,7 +32,7 @@ pub(crate) fn is_reference(ty: &Type) -> bool {
 
 /// The name of a type without its module and its arguments, or an empty string if it has none.
 pub(crate) fn name(ty: &Type) -> String {
-    last_segment(ty).map(|segment| segment.ident.to_string()).unwrap_or_default()
+    last_segment(ty).map_or_default(|segment| segment.ident.to_string())
 }
 
 /// Whether the type itself, not a part of it, has a lifetime other than `'static`.

@@ -10,7 +10,7 @@ use crate::diagnostics::spelled;
 
 /// Whether a macro writes values into a text. Those of other crates count too, such as `format_compact!`.
 pub(crate) fn is_format(call: &Macro) -> bool {
-    let name = call.path.segments.last().map(|last| last.ident.to_string()).unwrap_or_default();
+    let name = call.path.segments.last().map_or_default(|last| last.ident.to_string());
     name.contains("format") || name == "write" || name == "writeln"
 }
 
@@ -47,7 +47,7 @@ impl Arguments {
             let is_position = name.chars().all(|letter| letter.is_ascii_digit());
             !is_position && self.values.iter().all(|value| value.name.as_ref() != Some(name))
         };
-        let text = self.text().map(|(_, text)| text).unwrap_or_default();
+        let text = self.text().map_or_default(|(_, text)| text);
         captured(&text).into_iter().filter(is_variable).collect()
     }
 
@@ -65,7 +65,7 @@ impl Arguments {
 
     /// Whether a placeholder has options, as in `{size:.1}`.
     pub(crate) fn has_options(&self) -> bool {
-        let text = self.text().map(|(_, text)| text).unwrap_or_default();
+        let text = self.text().map_or_default(|(_, text)| text);
         text.split('{')
             .skip(1)
             .any(|rest| rest.split_once('}').is_some_and(|(inside, _)| inside.contains(':')))
@@ -123,11 +123,7 @@ mod tests {
             ("vec![a, b]", ""),
         ] {
             let found = first_with_several_values(&syn::parse_str(code).unwrap());
-            assert_eq!(
-                found.map(|(_, found)| found.formatted().join(", ")).unwrap_or_default(),
-                values,
-                "{code}"
-            );
+            assert_eq!(found.map_or_default(|(_, found)| found.formatted().join(", ")), values, "{code}");
         }
     }
 }

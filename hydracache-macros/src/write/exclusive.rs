@@ -90,7 +90,7 @@ fn exclusive_lifetime(ty: &Type) -> Option<&Option<Lifetime>> {
 /// Whether the result, or another argument, may borrow this argument after the body.
 fn may_be_kept(input: &FnArg, lifetime: Option<&Lifetime>, signature: &Signature) -> bool {
     let output = signature.output_type.as_ref();
-    let in_output = output.map(lifetimes_of).unwrap_or_default();
+    let in_output = output.map_or_default(lifetimes_of);
     // An elided lifetime of the result is that of `&self`, if there is one.
     let has_borrowed_self =
         signature.item.sig.receiver().is_some_and(|it| matches!(it.kind, ReceiverKind::Reference(..)));

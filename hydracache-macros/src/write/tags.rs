@@ -122,7 +122,7 @@ fn written_elements(list: &Expr) -> Vec<Expr> {
         Expr::MethodCall(call) => written_elements(&call.receiver),
         Expr::Macro(call) if call.mac.path.is_ident("vec") => {
             let elements = &call.mac.tokens;
-            syn::parse2(quote!([#elements])).as_ref().map(written_elements).unwrap_or_default()
+            syn::parse2(quote!([#elements])).as_ref().map_or_default(written_elements)
         }
         _ => Vec::new(),
     }

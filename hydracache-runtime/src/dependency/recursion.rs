@@ -63,7 +63,7 @@ impl<V: Clone, S: Default> Recursions<V, S> {
     /// The recursions of a load of the function `name_prefix` in `cache`. `outer` are those of the load
     /// around it.
     pub(crate) fn new(outer: Option<&Self>, cache: u64, name_prefix: &str) -> Self {
-        let mut levels = outer.map(|outer| outer.0.clone()).unwrap_or_default();
+        let mut levels = outer.map_or_default(|outer| outer.0.clone());
         let is_own = |level: &Level<_>| level.function.0 == cache && level.function.1 == name_prefix;
         let own = match levels.iter().position(is_own) {
             // The function recurs. Its level moves to the end, and keeps what its loads share.

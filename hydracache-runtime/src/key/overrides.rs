@@ -51,7 +51,7 @@ impl Overrides {
 
     /// The settings for a key or a namespace in one cache.
     pub(crate) fn of_key(cache: u64, key: &str) -> Self {
-        function_of(key).map(|function| Self::of(Some(cache), function)).unwrap_or_default()
+        function_of(key).map_or_default(|function| Self::of(Some(cache), function))
     }
 
     /// The settings of the function with this escaped name. Of several runtimes with one cache, the latest

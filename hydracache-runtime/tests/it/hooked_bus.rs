@@ -146,7 +146,7 @@ impl CacheInvalidationReceiver for BentReceiver {
     }
 
     fn positions(&self) -> Vec<CachePosition> {
-        (self.positions)(self.inner.as_ref().map(|inner| inner.positions()).unwrap_or_default())
+        (self.positions)(self.inner.as_ref().map_or_default(|inner| inner.positions()))
     }
 }
 

@@ -51,7 +51,7 @@ fn decode<T: DeserializeOwned>(payload: &[u8]) -> Result<T, String> {
 fn assert_decoded<T: Serialize + DeserializeOwned + PartialEq + std::fmt::Debug>(value: &T) {
     let mut bytes = Vec::new();
     PostcardCodec.encode(value, &mut bytes).unwrap();
-    assert!(decode::<T>(&bytes).as_ref() == Ok(value));
+    assert_eq!(decode::<T>(&bytes).as_ref(), Ok(value));
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]

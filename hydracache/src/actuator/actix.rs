@@ -87,7 +87,7 @@ impl ActixRoutes {
         let segments = request.match_info().unprocessed().matches('/').count();
         let starts = request.uri().path().rmatch_indices('/').take(segments);
         let path = starts.last().map_or("/", |(at, _)| &request.uri().path()[at..]);
-        let query = request.uri().query().map(|query| format!("?{query}")).unwrap_or_default();
+        let query = request.uri().query().map_or_default(|query| format!("?{query}"));
         let mut translated = Request::builder()
             .method(request.method().as_str())
             .uri(format!("{path}{query}"))

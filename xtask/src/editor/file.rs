@@ -90,7 +90,7 @@ impl<'a> File<'a> {
         let answer = self.ask("textDocument/semanticTokens/full", json!({}))?;
         let mut line = 0;
         let mut kinds = Vec::new();
-        for token in items(&answer["data"]).chunks_exact(5) {
+        for token in items(&answer["data"]).as_chunks::<5>().0 {
             line += number(&token[0])?;
             if line == wanted {
                 kinds.extend(self.server.token_kinds[number(&token[3])?].as_str().map(str::to_owned));

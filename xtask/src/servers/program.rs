@@ -7,7 +7,7 @@ use anyhow::{Context as _, bail};
 
 /// The folders in `PATH`.
 pub(super) fn path_folders() -> Vec<PathBuf> {
-    std::env::var_os("PATH").map(|path| std::env::split_paths(&path).collect()).unwrap_or_default()
+    std::env::var_os("PATH").map_or_default(|path| std::env::split_paths(&path).collect())
 }
 
 /// The first folder that has all of these programs.

@@ -55,7 +55,7 @@ pub(crate) async fn run(airports: Airports, calls: Calls) {
 pub(crate) async fn each(every: Duration, call: impl AsyncFn(usize) -> Result<(), sqlx::Error>) {
     let mut due = interval_at(Instant::now(), every);
     due.set_missed_tick_behavior(MissedTickBehavior::Delay);
-    for at in 0.. {
+    for at in 0..usize::MAX {
         due.tick().await;
         if let Err(error) = call(at).await {
             eprintln!("airports: a call of the traffic failed: {error}");

@@ -75,7 +75,7 @@ fn join_method(flow: &mut Flow<'_>, method: &Method<'_>) -> Option<Value> {
     if method.name == "with" {
         flow.findings.queries[id].select(Outputs::All);
     } else if is_selected {
-        select_also(flow, &Value::Query(id), &end.map(Value::Entity).unwrap_or_default());
+        select_also(flow, &Value::Query(id), &end.map_or_default(Value::Entity));
     }
     Some(Value::Query(id))
 }
@@ -159,7 +159,7 @@ fn select_also(flow: &mut Flow<'_>, receiver: &Value, target: &Value) -> Option<
         Value::Tuple(rows) => rows,
         first => vec![first],
     };
-    rows.push(target.entity().map(Value::model).unwrap_or_default());
+    rows.push(target.entity().map_or_default(Value::model));
     query.row = Value::Tuple(rows);
     Some(Value::Query(id))
 }

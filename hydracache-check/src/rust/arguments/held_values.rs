@@ -68,7 +68,7 @@ impl Scope<'_> {
                 let pairs = patterns.elems.iter().zip(&parts.elems);
                 pairs.flat_map(|(pattern, part)| self.held_by(pattern, part)).collect()
             }
-            _ => self.value_of(expr).map(|value| self.held_in(pattern, value)).unwrap_or_default(),
+            _ => self.value_of(expr).map_or_default(|value| self.held_in(pattern, value)),
         }
     }
 
@@ -81,7 +81,7 @@ impl Scope<'_> {
             return self.held_in_loop(&pair.elems[1], &call.receiver);
         }
         let element = self.value_of(without_iterators(elements)).and_then(element_of);
-        element.map(|element| self.held_in(pattern, element)).unwrap_or_default()
+        element.map_or_default(|element| self.held_in(pattern, element))
     }
 
     fn held_in(&self, pattern: &Pat, value: Value) -> Held {
@@ -124,7 +124,7 @@ impl Scope<'_> {
     }
 
     fn held_in_field(&self, pattern: &Pat, outer: &Value, member: &Member) -> Held {
-        self.field_of(outer.clone(), member).map(|field| self.held_in(pattern, field)).unwrap_or_default()
+        self.field_of(outer.clone(), member).map_or_default(|field| self.held_in(pattern, field))
     }
 
     /// Gives values to the variables that were declared from the index `first` on.

@@ -264,7 +264,7 @@ impl<'a> Trace<'a, '_> {
             && !is_list
             && is_last(statements, at, if self.outermost.is_some() { &[] } else { &arguments });
         let first = self.scope.field_of(row.clone(), &Member::from(0)).filter(|_| self.mapped.is_none());
-        let fields_of_first = first.map(|first| self.scope.fields_of(&first)).unwrap_or_default();
+        let fields_of_first = first.map_or_default(|first| self.scope.fields_of(&first));
         let (row_type, fields, row) = match self.mapped {
             Some(fields) => (self.written.unwrap_or(Type::Other), fields, None),
             None => (row.of_type.clone(), self.scope.fields_of(&row), Some(row)),

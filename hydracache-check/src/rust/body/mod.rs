@@ -50,7 +50,7 @@ pub(super) fn read_all(index: &Index, schema: &Schema) -> Vec<Effects> {
     for body in bodies.iter_mut().flatten() {
         body.visit_block(&body.scope.function.body);
     }
-    bodies.into_iter().map(|body| body.map(|body| body.into_effects(schema)).unwrap_or_default()).collect()
+    bodies.into_iter().map(|body| body.map_or_default(|body| body.into_effects(schema))).collect()
 }
 
 struct Body<'a> {

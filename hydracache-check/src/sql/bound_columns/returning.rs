@@ -74,7 +74,7 @@ pub(super) fn name_of_output(item: &SelectItem) -> String {
         // The macros of sqlx take the type from an alias such as `"id!: i64"`.
         return lower(alias).split(['!', '?', ':']).next().unwrap_or_default().trim().replace(' ', "-");
     }
-    let columns = expr_of(item).map(conditions::columns_in).unwrap_or_default();
+    let columns = expr_of(item).map_or_default(conditions::columns_in);
     columns.into_iter().map(|column| column.name).collect::<Vec<_>>().join(" ")
 }
 

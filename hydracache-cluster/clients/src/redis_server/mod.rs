@@ -147,7 +147,7 @@ impl RedisServer {
     }
 
     pub(crate) fn setup_problems(&self) -> Vec<(ProblemKind, Finding)> {
-        self.url.as_ref().map(|url| url.problems.clone()).unwrap_or_default()
+        self.url.as_ref().map_or_default(|url| url.problems.clone())
     }
 
     /// Says what is wrong with the URL or the certificates.

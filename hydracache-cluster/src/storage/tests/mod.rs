@@ -104,7 +104,7 @@ fn lose_power(place: &mut impl Place, seed: u64) -> Result<(), String> {
             if !is_written {
                 break;
             }
-            if store.read().ok().is_some_and(|read| read != log) {
+            if store.read().is_ok_and(|read| read != log) {
                 return Err(format!("start {start}: after {write:?} the log is another one"));
             }
         }

@@ -141,7 +141,7 @@ impl World {
             let is_known =
                 process.and_then(|process| registry.node_of(process)).is_some_and(ClusterNode::is_ready);
             // A removed member does not get the log, and neither does a client that follows it.
-            let member = self.followed(node).map_or(node, |followed| followed) as u64 + 1;
+            let member = self.followed(node).unwrap_or(node) as u64 + 1;
             let name = self.name(node);
             if process.is_some() && members.contains(member) && !is_known {
                 return self.stuck(&format!("{name} is not in the registry"));

@@ -113,7 +113,7 @@ impl Visit<'_> for Search {
     fn visit_expr_path(&mut self, ExprPath { path, .. }: &ExprPath) {
         let is_known = path.get_ident().is_some_and(|name| name == "self" || self.known.contains(name));
         // A name in camel case is a struct or a variant, such as `Serialized` or `None`.
-        let name = path.segments.last().map(|last| last.ident.to_string()).unwrap_or_default();
+        let name = path.segments.last().map_or_default(|last| last.ident.to_string());
         let is_constructor = name.starts_with(char::is_uppercase) && name.contains(char::is_lowercase);
         self.found |= !is_known && !is_constructor;
     }

@@ -46,7 +46,7 @@ fn shape(said: Option<Returns>, signature: &Signature) -> Option<&'static str> {
     if shows_source(said, signature) {
         return Some(if is_cached(output) { "PlainWithSource" } else { "FallibleWithSource" });
     }
-    let name = last_segment(output).map(ToString::to_string).unwrap_or_default();
+    let name = last_segment(output).map_or_default(ToString::to_string);
     let is_open = is_open(signature);
     if name == "Result" || (is_open && name.ends_with("Result")) {
         Some("Fallible")

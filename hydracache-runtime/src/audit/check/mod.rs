@@ -85,7 +85,7 @@ impl Checker for Auditor {
     fn loaded(&self, Checked { claim, entry, function, told, .. }: &Checked) {
         let told = AuditArguments::of(told.as_ref());
         let Arguments { outside_key, kept, is_not_cloneable } =
-            told.map(AuditArguments::take_arguments).unwrap_or_default();
+            told.map_or_default(AuditArguments::take_arguments);
         let replay = replay_of(claim, *function, kept);
         let lacks_replay = self.repeats_calls() && replay.is_none() && !entry.stored.is_failure();
         if lacks_replay && let Some(function) = function {

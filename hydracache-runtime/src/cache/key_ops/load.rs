@@ -151,7 +151,7 @@ impl KeyOps<'_> {
             value_hook: ValueHook::of_manual_load(given.value_hook, given.options, format),
             mode: if given.in_place { LoadMode::WithoutWaiting } else { LoadMode::Shared },
         };
-        let tags = given.tags.map(|tags| tags()).unwrap_or_default();
+        let tags = given.tags.map_or_default(|tags| tags());
         Call::new(miss, (given.options, &tags), policy, request)
             .map_err(|invalid| invalid.1.about(invalid.0.key.as_str()))
     }

@@ -100,7 +100,8 @@ impl ArgumentsToSend {
         self.fallback = match MessagePackCodec.encode(argument, &mut bytes) {
             Ok(()) => {
                 // Postcard puts the length before the bytes.
-                Ok(postcard::serialize_with_flavor(&bytes, std::mem::take(written)).expect("a vector accepts any bytes"))
+                Ok(postcard::serialize_with_flavor(&bytes, std::mem::take(written))
+                    .expect("a vector accepts any bytes"))
             }
             Err(error) => {
                 let message = format!(

@@ -56,7 +56,7 @@ impl Lookup {
         let Self { site, entity, found_by } = self;
         let removal =
             wide_tag(site, entity).map(|tag| format!("remove `{tag}` from its tags, block and module"));
-        let and_removal = removal.as_ref().map(|removal| format!(", and {removal}")).unwrap_or_default();
+        let and_removal = removal.as_ref().map_or_default(|removal| format!(", and {removal}"));
         match (found_by, removal) {
             (FoundBy::DeclaredId(tag), Some(removal)) => {
                 format!("If it always returns the row of `{tag}`, {removal}")

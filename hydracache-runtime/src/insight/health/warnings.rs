@@ -363,7 +363,7 @@ fn ended_by_inner_values(facts: &Facts<'_>) -> Option<Warning> {
     if totals.calls < FEWEST_CALLS || !mostly_misses || !is_main_reason {
         return None;
     }
-    let latest = facts.because.as_ref().map(|because| format!(": lately {because}")).unwrap_or_default();
+    let latest = facts.because.as_ref().map_or_default(|because| format!(": lately {because}"));
     let text = format!("Rarely hits, because the cached values that it reads keep changing{latest}");
     Some(facts.warning(Severity::Warning, "ended_by_inner_values", text, MAY_LAG.to_owned()))
 }

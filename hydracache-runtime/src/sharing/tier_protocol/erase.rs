@@ -137,7 +137,7 @@ impl SecondTier {
     async fn erase_keys(&self, keys: &BTreeSet<String>) -> CacheResult<()> {
         // The list is read for each batch, because another process may just have added a type or a build.
         let listed = in_time(self.config.tier.read(Some(&self.names.types()), &[])).await?.value;
-        let types = self.with_own_types(listed.map(|(stored, _)| Types::read(&stored)).unwrap_or_default());
+        let types = self.with_own_types(listed.map_or_default(|(stored, _)| Types::read(&stored)));
         let mut names = Vec::new();
         for key in keys {
             names.append(&mut self.names_in_all_builds(&types, key));

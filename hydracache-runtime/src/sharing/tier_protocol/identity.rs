@@ -107,11 +107,7 @@ impl SecondTier {
         let note = note::of(&value.payload).and_then(<[u8]>::split_first_chunk);
         let identity = Identity {
             terms: note.map(|(_, terms)| Terms::read(terms)),
-            definitions: value
-                .history
-                .as_ref()
-                .map(|history| history.definitions.clone())
-                .unwrap_or_default(),
+            definitions: value.history.as_ref().map_or_default(|history| history.definitions.clone()),
         };
         identity.is_own(self.cache, key, namespace)
             && self.role().may_read(key, note.map(|(label, _)| u64::from_le_bytes(*label)))

@@ -64,7 +64,7 @@ impl SecondTier {
         if changed.is_empty() || !self.has_any_pause().await {
             return false;
         }
-        let mut targets = key.map(|key| self.prefixes_of(key)).unwrap_or_default();
+        let mut targets = key.map_or_default(|key| self.prefixes_of(key));
         for name in changed {
             let tag = if *name == self.names.all() {
                 Some(Reserved::Start.text())

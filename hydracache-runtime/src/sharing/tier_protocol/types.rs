@@ -133,7 +133,7 @@ impl SecondTier {
         let Listing { group, fingerprint, family, query } = listing;
         let name = self.names.types();
         let present = self.call(self.config.tier.read(Some(&name), &[])).await?.value;
-        let mut types = present.as_ref().map(|(stored, _)| Types::read(stored)).unwrap_or_default();
+        let mut types = present.as_ref().map_or_default(|(stored, _)| Types::read(stored));
         // This process looks again after half of `max_ttl`. A value that it stores just before then lives
         // for another `max_ttl`, and the list must not expire first.
         let max_ttl = self.config.max_ttl;
@@ -166,7 +166,7 @@ impl SecondTier {
     /// The list of types, which is empty if the tier has none. `None` if the tier does not answer.
     pub(super) async fn read_types(&self) -> Option<Types> {
         let read = self.call(self.config.tier.read(Some(&self.names.types()), &[])).await.ok()?;
-        Some(read.value.map(|(stored, _)| Types::read(&stored)).unwrap_or_default())
+        Some(read.value.map_or_default(|(stored, _)| Types::read(&stored)))
     }
 
     /// The fingerprints of the types that a value of the key may have.

@@ -186,11 +186,11 @@ where
     }
 
     fn limitations(&self) -> Vec<String> {
-        self.tier.as_ref().map(|tier| tier.limitations()).unwrap_or_default()
+        self.tier.as_ref().map_or_default(|tier| tier.limitations())
     }
 
     fn setup_problems(&self) -> Vec<(ProblemKind, Finding)> {
-        self.tier.as_ref().map(|tier| tier.setup_problems()).unwrap_or_default()
+        self.tier.as_ref().map_or_default(|tier| tier.setup_problems())
     }
 
     fn check_login(&self) -> Option<LoginCheck> {
@@ -198,7 +198,7 @@ where
     }
 
     fn problems(&self) -> Vec<Problem> {
-        self.tier.as_ref().map(|tier| tier.problems()).unwrap_or_default()
+        self.tier.as_ref().map_or_default(|tier| tier.problems())
     }
 
     fn max_ttl(&self) -> Option<Duration> {

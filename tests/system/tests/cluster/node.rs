@@ -217,7 +217,7 @@ async fn log_leases(cluster: Arc<HydraCluster>, log: Log) {
 }
 
 async fn read(cluster: Arc<HydraCluster>, folder: PathBuf, log: Log, reader: usize) {
-    for turn in reader.. {
+    for turn in reader..usize::MAX {
         let number = turn / 3 % KEYS;
         // A read without a lease replaces the cached value. Half of the keys must keep their old values.
         if number % 2 == 1 && !cluster.has_lease() {

@@ -57,7 +57,7 @@ fn same(one: &QueryCachePolicy, other: &QueryCachePolicy) {
 fn runs() {
     crate::isolated(|| {
         let user = User { id: 7, note: String::new() };
-        assert!(user.note.is_empty());
+        assert_eq!(user.note, "");
         let minute = Duration::from_mins(1);
         let called = QueryCachePolicy::named("load-user")
             .for_cache_entity::<User<String>>(7)

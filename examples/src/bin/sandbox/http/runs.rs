@@ -142,10 +142,8 @@ impl App {
 /// The scenario in a body: the document itself, or an object with the field `document`.
 pub(super) fn document(body: &Value) -> Result<Scenario> {
     let body = text(body);
-    let wrapper: Value = Some(body)
-        .filter(|_| body.len() <= 2 * MAX_BYTES)
-        .and_then(|body| body.parse().ok())
-        .unwrap_or_default();
+    let wrapper: Value =
+        (body.len() <= 2 * MAX_BYTES).then_some(body).and_then(|body| body.parse().ok()).unwrap_or_default();
     Ok(match &wrapper["document"] {
         Value::Null => Scenario::parse(body),
         Value::String(text) => Scenario::parse(text),

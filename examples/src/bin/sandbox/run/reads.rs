@@ -53,7 +53,7 @@ impl Player {
         let (stored_key, row) = (node.stored_key(key, step.via()), step.row.as_deref().unwrap_or(key));
         let row_at_start = world.source.row(row);
         let is_of_source = step.value.is_none() && step.via() != Via::Double;
-        let row = Some(row).filter(|_| is_of_source);
+        let row = is_of_source.then_some(row);
         let is_first_after_reset = lock(&world.timeline).has_forgotten(&stored_key);
         lock(&world.timeline).watch(&stored_key, key, row);
         let (began, since) = (Instant::now(), Cell::default());

@@ -128,7 +128,7 @@ impl<'a> Walk<'a> {
                 Stmt::Expr(expr, _) => last = self.term(expr),
                 Stmt::Macro(call) => last = self.macro_call(&call.mac),
                 Stmt::Local(local) => {
-                    let value = local.init.as_ref().map(|init| self.term(&init.expr)).unwrap_or_default();
+                    let value = local.init.as_ref().map_or_default(|init| self.term(&init.expr));
                     if let Some((_, otherwise)) = local.init.as_ref().and_then(|init| init.diverge.as_ref()) {
                         self.visit_expr(otherwise);
                     }

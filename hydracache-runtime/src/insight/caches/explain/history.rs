@@ -164,7 +164,7 @@ fn breaks(event: &JournalEvent, Name { kind, text }: &Name) -> bool {
 /// The broken dependencies of an entry in its own cache. Of a removed entry, only one is recorded.
 fn inner_names(engine: &Engine, key: &str, entry: &FoundEntry) -> Vec<Name> {
     match &entry.stored {
-        Some(stored) => stored.dependencies().map(|all| all.broken_at_home().collect()).unwrap_or_default(),
+        Some(stored) => stored.dependencies().map_or_default(|all| all.broken_at_home().collect()),
         None => broken_dependency(engine, engine.key(key)).into_iter().collect(),
     }
 }

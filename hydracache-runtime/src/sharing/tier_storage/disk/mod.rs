@@ -225,7 +225,7 @@ impl Tier for DiskTier {
     }
 
     fn problems(&self) -> Vec<Problem> {
-        self.folder.get().map(|folder| folder.problems.all()).unwrap_or_default()
+        self.folder.get().map_or_default(|folder| folder.problems.all())
     }
 
     fn lease_of_all_changes(&self) -> Option<NearLease> {
@@ -233,7 +233,7 @@ impl Tier for DiskTier {
     }
 
     fn limitations(&self) -> Vec<String> {
-        self.folder.get().map(|folder| folder.limitations()).unwrap_or_default()
+        self.folder.get().map_or_default(|folder| folder.limitations())
     }
 
     fn is_local(&self) -> bool {
