@@ -1,6 +1,7 @@
 //! The manual: what to use for which task, the guarantees, the reference and operations.
 //!
 #![cfg_attr(all(doc, not(doctest)), doc = hydracache_macros::manual_page!(docs/README))]
+#![allow(rustdoc::redundant_explicit_links, reason = "the pages are also read as Markdown files")]
 
 /// Declares a module for each of these pages of a folder.
 ///

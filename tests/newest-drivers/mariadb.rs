@@ -1,4 +1,4 @@
-//! What Diesel 2.4 has added: the backend `Mariadb`, and `sqlstate`. The workspace is locked to an older
+//! What Diesel 2.4 has added: the backend `Mariadb`, and `sqlstate`. The workspace also accepts an older
 //! Diesel, so `.ci/check-newest-drivers` writes the manifest of this program.
 
 use diesel::dsl::sql;
