@@ -152,7 +152,7 @@ impl Layout {
             let path = entry.path();
             let is_wanted = entry.depth() == 0 || (!is_ignored(&entry) && enters(path));
             if entry.file_type().is_dir() {
-                if !is_wanted || !self.seen.insert(canonical(path)) {
+                if !is_wanted || leads_upwards(&entry) || !self.seen.insert(canonical(path)) {
                     entries.skip_current_dir();
                 }
             } else if is_wanted && is_source(path) && self.seen.insert(canonical(path)) {
@@ -180,6 +180,13 @@ impl Unreadable {
     pub(crate) fn file(file: &File, cause: &io::Error) -> Self {
         Self { file: file.shown.clone(), line: 1, what: format!("this file cannot be read: {cause}") }
     }
+}
+
+/// Whether the entry is a symlink to a directory around it. walkdir does not enter that, so it must not count
+/// as seen.
+fn leads_upwards(entry: &DirEntry) -> bool {
+    let is_inside = |parent| canonical(parent).starts_with(canonical(entry.path()));
+    entry.depth() > 0 && entry.path_is_symlink() && entry.path().parent().is_some_and(is_inside)
 }
 
 /// A path outside `root` begins with `..`, so that a `skip_path` for it works in each checkout.

@@ -101,6 +101,15 @@ fn a_symlink_is_followed_once() {
     assert_eq!(pairs(project.with_club()), "f>page");
 }
 
+#[cfg(unix)]
+#[test]
+fn a_symlink_to_a_directory_above_hides_nothing() {
+    let project = Project::of(&[("api/lib.rs", ""), ("jobs/job.rs", &write("f"))]);
+    std::os::unix::fs::symlink("..", project.path().join("api/above")).unwrap();
+    let check = program("club").directory("tests/it/programs/club.sql");
+    assert_eq!(pairs(check.directory(project.path().join("api")).directory(project.path())), "f>page");
+}
+
 const IN_CHILD: &str = "HYDRACACHE_CHECK_TEST_CHILD";
 
 /// Runs one of these tests as if it belonged to another package. Returns its stdout and its stderr.
