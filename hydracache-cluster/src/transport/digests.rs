@@ -85,8 +85,8 @@ impl ShortDigests {
     /// connections of the node need this thread too.
     async fn share_thread(&mut self) {
         if self.resumed_at.elapsed() >= TIME_SLICE {
-            // Only the driver ends a sleep, and it also polls the sockets. A `yield_now` would end without it,
-            // because a late `Interval` of tokio 1.55 wakes its own task.
+            // Only the driver ends a sleep, and it also polls the sockets. A `yield_now` would end without
+            // it, because a late `Interval` of tokio 1.55 wakes its own task.
             tokio::time::sleep(Duration::ZERO).await;
             self.resumed_at = Instant::now();
         }
