@@ -6,6 +6,8 @@ mod shop;
 use hydracache::prelude::*;
 use shop::{increment, on_connection, pass_timeout, pool, set, stock, stopped_runtime};
 
+const CAN_TELL: bool = false;
+
 fn assert_reported(text: &str) {
     let problems = Runtime::current().problems();
     assert!(matches!(&problems[..], [only] if only.contains(text)), "{problems:?}");
@@ -34,12 +36,12 @@ async fn a_write_invalidates_a_second_time() {
 }
 
 #[tokio::test]
-async fn a_put_costs_two_loads() {
+async fn a_put_pauses_caching_until_the_timeout() {
     let (runtime, clock) = stopped_runtime();
     let _cache = runtime.enter();
     let pool = pool().await;
     set(&mut pool.acquire().await.unwrap(), 7).await;
-    for loads in [1, 2, 2] {
+    for loads in [2, 3, 3] {
         assert_eq!((stock(&pool).await, stock(&pool).await, stock::stats().loads), (7, 7, loads));
         pass_timeout(&clock);
     }

@@ -133,5 +133,6 @@ async fn a_write_may_take_any_kind_of_connection() {
     assert_eq!(stock(&pool).await, 0);
     let mut session = Session(conn().await);
     on_all(&mut conn().await, &mut *conn().await, &mut *conn().await, &mut session, &mut [0][..]).await;
-    assert_eq!((stock(&pool).await, stock::peek()), (5, Some(5)));
+    // A connection that cannot tell pauses caching.
+    assert_eq!((stock(&pool).await, stock::peek()), (5, crate::CAN_TELL.then_some(5)));
 }

@@ -8,6 +8,8 @@ use std::collections::HashMap;
 use hydracache::prelude::*;
 use shop::{increment, on_connection, pass_timeout, pool, set, stock, stopped_runtime};
 
+const CAN_TELL: bool = true;
+
 #[cached(bulk = ids, skip(conn))]
 async fn in_bulk(conn: &mut sqlx::PgConnection, ids: &[u8]) -> HashMap<u8, i32> {
     let n = on_connection::uncached(conn).await;

@@ -151,7 +151,7 @@ const DATABASES: &[Job] = &[
 
 const DRIVERS: &[Job] = &[
     Job::script("the newest drivers and the newest PostgreSQL", &[".ci/check-newest-drivers"]),
-    Job::script("SeaORM 1.1, sqlx 0.8 and rusqlite", &[".ci/check-older-drivers"]),
+    Job::script("Diesel 2.3, SeaORM 1.1, sqlx 0.8 and rusqlite", &[".ci/check-older-drivers"]),
 ];
 
 const CHECK: &[Job] = &[
