@@ -146,13 +146,10 @@ async fn by_route(route: &Route) -> Row {
 }
 
 /// Hits of [`KEYS`] keys in turn. quick_cache borrows the argument as its key.
-fn hits<K: Hash + Eq + Clone>(
+fn hits<K: Hash + Eq + Clone + 'static>(
     make: impl Fn(u64) -> K,
     call: impl AsyncFn(&'static K) -> Row + 'static,
-) -> [Side; 2]
-where
-    K: 'static,
-{
+) -> [Side; 2] {
     let keys: &[K] = (0..KEYS).map(make).collect::<Vec<_>>().leak();
     let key = |number| &keys[count(number % KEYS)];
     let peer = quick_cache::sync::Cache::new(10_000);
