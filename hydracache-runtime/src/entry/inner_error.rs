@@ -47,7 +47,7 @@ impl Format {
     fn error_in_bytes(&self, value: &AnyValue) -> Option<InnerError> {
         let mut bytes = vec![0; wrappers(self.type_name()).count()];
         // This fails as soon as the buffer is full. The rest may be large, or have no form in postcard.
-        _ = postcard::to_slice(self.info.serializable(value, "examined").ok()?, &mut bytes);
+        _ = postcard::to_slice(&*self.info.serializable(value, "examined").ok()?.plain(), &mut bytes);
         for (at, wrapper) in wrappers(self.type_name()).enumerate() {
             match (wrapper, bytes.get(at)?) {
                 (Wrapper::Option, 0) => break,

@@ -1,13 +1,13 @@
-//! A value that is a list of bytes, such as the content of a file. serde passes such a list on byte by byte,
-//! which takes a dozen virtual calls for each.
+//! A value that is a long list of bytes, such as the content of a file. It needs no packing, and no read-back.
 
 use std::sync::Arc;
 
 use serde::{Serialize, Serializer};
 
+use super::numbers::{Kind, LONG, Packed};
+use super::packing::Take;
 use crate::entry::content::AnyValue;
 
-/// Stands for such a value, and passes its bytes on at once. Postcard writes the same for both.
 #[derive(Clone, Copy)]
 pub(super) struct ByteList<'a> {
     bytes: &'a [u8],
@@ -15,12 +15,13 @@ pub(super) struct ByteList<'a> {
 }
 
 impl<'a> ByteList<'a> {
-    /// Returns `None` for other types. Bytes inside them cannot be told from other lists.
+    /// Returns `None` for other types, and for a short list.
     pub(super) fn of(value: &'a AnyValue) -> Option<Self> {
-        Self::of_type::<Vec<u8>>(value, |list| list)
+        let list = Self::of_type::<Vec<u8>>(value, |list| list)
             .or_else(|| Self::of_type::<Box<[u8]>>(value, |list| list))
             .or_else(|| Self::of_type::<Arc<[u8]>>(value, |list| list))
-            .or_else(|| Self::of_type::<Arc<Vec<u8>>>(value, |list| list))
+            .or_else(|| Self::of_type::<Arc<Vec<u8>>>(value, |list| list))?;
+        if list.bytes.len() >= LONG { Some(list) } else { None }
     }
 
     fn of_type<T: 'static>(value: &'a AnyValue, bytes: fn(&T) -> &[u8]) -> Option<Self> {
@@ -33,12 +34,16 @@ impl<'a> ByteList<'a> {
     }
 }
 
-impl Serialize for ByteList<'_> {
+/// Serializes like [`Serializable::packed`](super::Serializable::packed), without a copy of the bytes.
+pub(super) struct Taken<'a>(pub(super) ByteList<'a>, pub(super) Take<'a>);
+
+impl Serialize for Taken<'_> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        if self.is_in_option {
-            serializer.serialize_some(&Self { is_in_option: false, ..*self })
-        } else {
-            serializer.serialize_bytes(self.bytes)
+        let Self(list, take) = *self;
+        if list.is_in_option {
+            return serializer.serialize_some(&Self(ByteList { is_in_option: false, ..list }, take));
         }
+        take(Packed { bytes: list.bytes, kind: Kind::U8 });
+        serializer.serialize_unit()
     }
 }

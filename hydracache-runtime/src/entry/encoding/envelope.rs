@@ -74,7 +74,7 @@ impl<'a> Envelope<'a> {
 
     /// Reads the header without a check. Use it only for bytes that this process has written, or that it
     /// opens before it uses their value. Returns `None` if the bytes are shorter than a header.
-    pub(super) fn unchecked(bytes: &'a [u8]) -> Option<Self> {
+    pub(crate) fn unchecked(bytes: &'a [u8]) -> Option<Self> {
         let (header, payload) = bytes.split_first_chunk::<HEADER>()?;
         let fingerprint = u64::from_le_bytes(std::array::from_fn(|i| header[4 + i]));
         Some(Self { codec: header[3], fingerprint, payload })

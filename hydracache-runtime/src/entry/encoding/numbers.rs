@@ -1,4 +1,5 @@
-//! Decodes a `Vec` of numbers in one step. One by one, each number takes a dozen virtual calls.
+//! Decodes a `Vec` of numbers in one step. One by one, each number takes a dozen virtual calls. `packing.rs`
+//! does the same for encoding.
 //!
 //! A deserializer has no such request, and a codec of the user must see a usual list. So `narrow/` leaves the
 //! kind of the numbers in a thread-local while it asks for the list. The built-in codecs take it from there,
@@ -9,6 +10,7 @@ use std::fmt;
 
 use erased_serde::Error;
 use serde::de::{DeserializeSeed, Deserializer, Error as _, SeqAccess, Visitor};
+use serde::{Serialize, Serializer};
 
 /// The length from which a list of numbers is *long*, see `shape.rs`. It is a part of the stored format.
 pub(super) const LONG: usize = 64;
@@ -32,7 +34,8 @@ macro_rules! kinds {
         }
 
         impl Kind {
-            fn named(name: &str) -> Option<Self> {
+            /// The kind of the type with this name.
+            pub(super) fn named(name: &str) -> Option<Self> {
                 match name {
                     $(stringify!($type) => Some(Self::$kind),)*
                     "usize" => Some(Self::U64),
@@ -41,9 +44,27 @@ macro_rules! kinds {
                 }
             }
 
-            fn width(self) -> usize {
+            pub(super) fn name(self) -> &'static str {
+                match self {
+                    $(Self::$kind => stringify!($type),)*
+                }
+            }
+
+            /// The bytes of one number.
+            pub(super) fn width(self) -> usize {
                 match self {
                     $(Self::$kind => size_of::<$type>(),)*
+                }
+            }
+        }
+
+        impl Serialize for Packed<'_> {
+            fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+                match self.kind {
+                    $(Kind::$kind => {
+                        let (numbers, _) = self.bytes.as_chunks();
+                        serializer.collect_seq(numbers.iter().copied().map($type::from_le_bytes))
+                    })*
                 }
             }
         }
@@ -161,7 +182,7 @@ impl Kind {
 /// Packed numbers, as the elements of a list.
 pub(super) struct Packed<'a> {
     pub(super) bytes: &'a [u8],
-    kind: Kind,
+    pub(super) kind: Kind,
 }
 
 impl<'a> Packed<'a> {

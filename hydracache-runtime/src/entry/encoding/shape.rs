@@ -13,38 +13,29 @@ use std::sync::LazyLock;
 use serde::ser::{self, Serialize, SerializeSeq as _};
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
-use super::byte_list::ByteList;
 use super::codec::CodecError;
 use super::limited::{Exceeded, MAX_DEPTH};
-use super::numbers::LONG;
+use super::numbers::{Kind, LONG, Packed};
+use super::packing::Serializable;
 use super::without_panic;
 
 /// The shape of a value.
-pub(super) fn of(value: &dyn erased_serde::Serialize) -> Result<u64, CodecError> {
-    Lists::default().hash(value)
+pub(super) fn of(value: Serializable<'_>) -> Result<u64, CodecError> {
+    Lists::default().hash_all(value)
 }
 
 /// The shape, and the outline if the value has long lists of numbers.
-pub(super) fn with_outline(value: &dyn erased_serde::Serialize) -> Result<(u64, Option<u64>), CodecError> {
+pub(super) fn with_outline(value: Serializable<'_>) -> Result<(u64, Option<u64>), CodecError> {
     let lists = Lists::default();
     // Hashing the shape also counts the numbers, which the outline needs.
-    let shape = lists.hash(value)?;
+    let shape = lists.hash_all(value)?;
     Ok((shape, outline(value, lists.numbers.get())))
-}
-
-/// As [`with_outline`], for the value that `list` stands for.
-pub(super) fn of_byte_list(list: ByteList<'_>) -> Result<(u64, Option<u64>), CodecError> {
-    let lists = Lists { is_byte_list: true, ..Lists::default() };
-    let shape = lists.hash(&list)?;
-    let skipping = Lists { is_byte_list: true, are_skipped: true, ..Lists::default() };
-    let outline = if lists.numbers.get() == 0 { None } else { Some(skipping.hash(&list)?) };
-    Ok((shape, outline))
 }
 
 /// The outline of a value that has this many `numbers` in long lists. Returns `None` if it has none, or if
 /// the outline would leave out another count: a list that only begins with a number would hide its other
 /// elements.
-pub(super) fn outline(value: &dyn erased_serde::Serialize, numbers: usize) -> Option<u64> {
+pub(super) fn outline(value: Serializable<'_>, numbers: usize) -> Option<u64> {
     if numbers == 0 {
         return None;
     }
@@ -52,16 +43,16 @@ pub(super) fn outline(value: &dyn erased_serde::Serialize, numbers: usize) -> Op
     let mut outline = None;
     // Skipping a list makes its `Serialize` see an error, which it may not expect.
     let hashed = without_panic(&mut || {
-        outline = Some(lists.hash(value)?);
+        outline = Some(lists.hash(&*value.plain())?);
         Ok(())
     });
     if hashed.is_ok() && lists.numbers.get() == numbers { outline } else { None }
 }
 
 /// The names of the fields that `skip_serializing_if` leaves out somewhere in the value.
-pub(super) fn omitted_fields(value: &dyn erased_serde::Serialize) -> Vec<Name> {
+pub(super) fn omitted_fields(value: Serializable<'_>) -> Vec<Name> {
     let lists = Lists { omitted: Some(RefCell::default()), ..Lists::default() };
-    drop(lists.hash(value));
+    drop(lists.hash_all(value));
     lists.omitted.unwrap_or_default().into_inner()
 }
 
@@ -79,7 +70,7 @@ pub(crate) fn structs_in(value: &dyn erased_serde::Serialize, parts: usize) -> V
 }
 
 /// Returns an error unless the value has the shape that was `written` with its bytes.
-pub(super) fn check(value: &dyn erased_serde::Serialize, written: u64) -> Result<(), CodecError> {
+pub(super) fn check(value: Serializable<'_>, written: u64) -> Result<(), CodecError> {
     if of(value)? == written {
         return Ok(());
     }
@@ -91,8 +82,8 @@ pub(super) fn check(value: &dyn erased_serde::Serialize, written: u64) -> Result
 struct Lists {
     /// The walk leaves each long list after its first number, as for the outline.
     are_skipped: bool,
-    /// The value is a [`ByteList`].
-    is_byte_list: bool,
+    /// The length and the sum of the packed list for which the next unit stands.
+    packed: Cell<Option<(usize, u64)>>,
     /// How many numbers the long lists have had so far.
     numbers: Cell<usize>,
     /// The kind and the depth of the latest number.
@@ -125,12 +116,41 @@ impl Lists {
         self.hash_part(0, 0, value)
     }
 
+    /// As [`hash`](Self::hash), for a walk that skips no list.
+    fn hash_all(&self, value: Serializable<'_>) -> Hashed {
+        let take =
+            |list: Packed<'_>| self.packed.set(Some((list.bytes.len() / list.kind.width(), sum_of(&list))));
+        self.hash(&*value.packed(&take))
+    }
+
     /// Hashes a part of the value. If the part is a list that [`List::skip`] has left, its error is no
     /// failure, and the hash is in `skipped`.
     fn hash_part<T: Serialize + ?Sized>(&self, seed: u64, depth: u32, part: &T) -> Hashed {
         let shape = Shape { lists: self, hash: seed, unordered: 0, key: 0, depth };
         part.serialize(shape).or_else(|error| self.skipped.take().ok_or(error))
     }
+}
+
+/// The sum that [`Shape::add_unordered`] would give for these numbers.
+fn sum_of(list: &Packed<'_>) -> u64 {
+    static OF_BYTES: LazyLock<Vec<u64>> = LazyLock::new(|| {
+        let seed = seed_of_number(0, Kind::U8.name());
+        (0..=u8::MAX).map(|byte| xxh3_64_with_seed(&[byte], seed)).collect()
+    });
+
+    if list.kind == Kind::U8 {
+        let hashes = &OF_BYTES[..=usize::from(u8::MAX)];
+        return list.bytes.iter().map(|&byte| hashes[usize::from(byte)]).fold(0, u64::wrapping_add);
+    }
+    let seed = seed_of_number(0, list.kind.name());
+    let numbers = list.bytes.chunks_exact(list.kind.width());
+    numbers.map(|number| xxh3_64_with_seed(number, seed)).fold(0, u64::wrapping_add)
+}
+
+/// The seed with which the bytes of a number of this `kind` are hashed.
+#[inline]
+fn seed_of_number(before: u64, kind: Name) -> u64 {
+    xxh3_64_with_seed(kind.as_bytes(), before)
 }
 
 /// The serializer of a list. It also finds out whether the list is a long one of numbers.
@@ -215,7 +235,7 @@ macro_rules! numbers {
     ($($method:ident $kind:ident)*) => {$(
         fn $method(self, number: $kind) -> Hashed {
             self.lists.latest.set(Some((stringify!($kind), self.depth)));
-            Ok(self.with(stringify!($kind)).with(number.to_le_bytes()).hash)
+            Ok(xxh3_64_with_seed(&number.to_le_bytes(), seed_of_number(self.hash, stringify!($kind))))
         }
     )*};
 }
@@ -248,22 +268,7 @@ impl<'a> ser::Serializer for Shape<'a> {
     }
 
     fn serialize_bytes(self, value: &[u8]) -> Hashed {
-        /// The hash of each byte as an element of a list.
-        static ELEMENTS: LazyLock<Vec<u64>> =
-            LazyLock::new(|| (0..=u8::MAX).map(|byte| of(&byte).expect("a number has a shape")).collect());
-
-        if !self.lists.is_byte_list {
-            return Ok(self.with("bytes").with(value).hash);
-        }
-        let mut list = self.serialize_seq(Some(value.len()))?;
-        if list.shape.lists.are_skipped {
-            value.iter().try_for_each(|byte| list.serialize_element(byte))?;
-        } else {
-            let hashes = &ELEMENTS[..=usize::from(u8::MAX)];
-            list.shape.unordered =
-                value.iter().map(|&byte| hashes[usize::from(byte)]).fold(0, u64::wrapping_add);
-        }
-        list.end()
+        Ok(self.with("bytes").with(value).hash)
     }
 
     fn serialize_none(self) -> Hashed {
@@ -275,7 +280,10 @@ impl<'a> ser::Serializer for Shape<'a> {
     }
 
     fn serialize_unit(self) -> Hashed {
-        Ok(self.with("()").hash)
+        let Some((length, sum)) = self.lists.packed.take() else { return Ok(self.with("()").hash) };
+        let mut list = self.serialize_seq(Some(length))?;
+        list.shape.unordered = sum;
+        list.end()
     }
 
     fn serialize_unit_struct(self, name: Name) -> Hashed {

@@ -1,9 +1,11 @@
 //! Long lists of numbers.
 
-use std::collections::BTreeSet;
+use std::cell::Cell;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Debug;
 
-use serde::{Deserialize, Serialize};
+use serde::ser::SerializeSeq as _;
+use serde::{Deserialize, Serialize, Serializer};
 
 use super::*;
 use crate::entry::value::{CacheValue, ValueFormat};
@@ -32,7 +34,7 @@ const CODECS: [&dyn CacheCodec; 3] = [&PostcardCodec, &MessagePackCodec, &Plain]
 /// Writes a value under the name of `T`, as a deploy that changes a type does.
 fn read_as<T: CacheValue>(value: &impl CacheValue, codec: &dyn CacheCodec) -> Option<T> {
     let format = ValueFormat::<T>::encodable().erased;
-    let bytes = encode((value, value), format.type_name(), codec, 0).ok()?;
+    let bytes = encode(Serializable::of(value), format.type_name(), codec, 0).ok()?;
     format.decode(&bytes, codec, 0).ok()?.value().downcast_ref().cloned()
 }
 
@@ -87,30 +89,77 @@ fn a_list_that_only_begins_with_a_number_is_compared_whole() {
     assert_eq!(read_as::<(Vec<Mixed<u32>>, Vec<u8>)>(&mixed, &PostcardCodec), None);
 }
 
+/// A list whose `Serialize` passes its elements on one by one, so that they are not packed.
+#[derive(Clone, Deserialize)]
+#[serde(transparent)]
+struct OneByOne<T>(Vec<T>);
+
+impl<T: Serialize> Serialize for OneByOne<T> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let mut list = serializer.serialize_seq(Some(self.0.len()))?;
+        self.0.iter().try_for_each(|element| list.serialize_element(element))?;
+        list.end()
+    }
+}
+
+fn assert_stored_alike<A: CacheValue, B: CacheValue>(packed: A, one_by_one: B) {
+    // Both types can then be read back.
+    drop(ValueFormat::encodable().enter(packed.clone()));
+    drop(ValueFormat::encodable().enter(one_by_one.clone()));
+    for codec in CODECS {
+        let stored = |value| encode(value, "list", codec, 0).unwrap();
+        assert_eq!(stored(Serializable::of(&packed)), stored(Serializable::of(&one_by_one)), "{codec:?}");
+    }
+}
+
+const LENGTHS: [usize; 5] = [0, 1, numbers::LONG - 1, numbers::LONG, 1_000];
+
 #[test]
 fn a_list_of_bytes_is_stored_as_if_it_were_written_byte_by_byte() {
-    fn assert_same<T: CacheValue>(value: T) {
-        /// The encoder does not know this type, and serde does not show it.
-        #[derive(Clone, Serialize, Deserialize)]
-        #[serde(transparent)]
-        struct Hidden<T>(T);
-
-        let hidden = Hidden(value.clone());
-        // Both types can then be read back.
-        drop(ValueFormat::encodable().enter(value.clone()));
-        drop(ValueFormat::encodable().enter(hidden.clone()));
-        assert!(ByteList::of(&value).is_some() && ByteList::of(&hidden).is_none());
-        for codec in CODECS {
-            let at_once = encode((&value, &value), "list", codec, 0).unwrap();
-            assert_eq!(at_once, encode((&hidden, &hidden), "list", codec, 0).unwrap(), "{codec:?}");
-        }
-    }
-    for length in [0, 1, numbers::LONG - 1, numbers::LONG, 1_000] {
+    for length in LENGTHS {
         let bytes: Vec<u8> = (0..=u8::MAX).rev().cycle().take(length).collect();
-        assert_same(Some(bytes.clone()));
-        assert_same(bytes.clone().into_boxed_slice());
-        assert_same(bytes);
+        assert_stored_alike(Some(bytes.clone()), Some(OneByOne(bytes.clone())));
+        assert_stored_alike(bytes.clone().into_boxed_slice(), OneByOne(bytes.clone()));
+        assert_stored_alike(bytes.clone(), OneByOne(bytes));
     }
+}
+
+#[derive(Clone, Serialize, Deserialize)]
+enum Around<L> {
+    Fields { before: (), list: L, after: () },
+    Map(BTreeMap<u8, Option<L>>),
+    Rows(u8, Vec<L>),
+}
+
+fn everywhere<L: Clone>(list: L) -> [Around<L>; 3] {
+    [
+        Around::Fields { before: (), list: list.clone(), after: () },
+        Around::Map([(1, Some(list.clone())), (2, None)].into()),
+        Around::Rows(1, vec![list; 2]),
+    ]
+}
+
+#[test]
+fn numbers_inside_a_value_are_stored_as_if_they_were_written_one_by_one() {
+    macro_rules! lists {
+        ($length:ident: $($type:ident)*) => {$(
+            let list: Vec<_> = [$type::MIN, $type::MAX, $type::default()].into_iter().cycle().take($length).collect();
+            assert_stored_alike(everywhere(list.clone()), everywhere(OneByOne(list)));
+        )*};
+    }
+    for length in LENGTHS {
+        lists!(length: u8 u16 u32 u64 usize i8 i16 i32 i64 isize f32 f64);
+    }
+}
+
+#[test]
+fn a_long_list_inside_a_value_is_taken_at_once() {
+    let value = everywhere(vec![7_u8; numbers::LONG]);
+    let taken = Cell::new(0);
+    let take = |list: numbers::Packed<'_>| taken.set(taken.get() + list.bytes.len());
+    let rest = postcard::to_vec(&*Serializable::of(&value).packed(&take)).unwrap();
+    assert_eq!(taken.get(), 4 * numbers::LONG);
+    assert!(!rest.contains(&7), "{rest:?}");
 }
 
 /// Other processes and releases must get the same bytes.
@@ -118,6 +167,6 @@ fn a_list_of_bytes_is_stored_as_if_it_were_written_byte_by_byte() {
 fn the_bytes_of_a_long_list_never_change() {
     let bytes: Vec<u8> = (0..=u8::MAX).collect();
     drop(ValueFormat::encodable().enter(bytes.clone()));
-    let stored = encode((&bytes, &bytes), "alloc::vec::Vec<u8>", &PostcardCodec, 0).unwrap();
+    let stored = encode(Serializable::of(&bytes), "alloc::vec::Vec<u8>", &PostcardCodec, 0).unwrap();
     assert_eq!(hex::encode(&stored[..28]), "4843017f2ffdd4d1952ba03107abd6f8ed7be9e5f3a113204840768a");
 }
