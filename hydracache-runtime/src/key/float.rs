@@ -23,6 +23,7 @@ floats!(f32 => Kind::F32, f64 => Kind::F64);
 
 /// Writes the text of a number. `Display` gives the fewest digits that parse to the same bits. It prints
 /// every `NaN` alike, so that is written by its bits.
+#[inline(never)]
 fn write_float(number: &impl Display, bits_of_nan: Option<u64>, out: &mut SegmentWriter<'_>) {
     match bits_of_nan {
         None => out.formatted(format_args!("{number}")),

@@ -55,7 +55,7 @@ impl Kind {
     /// An empty string. Longer ones follow, up to [`MAX_TEXT`](super::MAX_TEXT).
     pub(super) const TEXT: u8 = 32;
     /// Tells the next list from a slice with the same values: it is a set or a map, whose text is sorted, or
-    /// its fingerprint is that of UUIDs. This is the first kind after those of strings.
+    /// its fingerprint is that of other elements than integers. This is the first kind after those of strings.
     pub(in crate::key) const OTHER_LIST: Self = Self(121);
     #[cfg(feature = "jiff")]
     pub(in crate::key) const TIMESTAMP_OF_JIFF: Self = Self(122);
@@ -66,6 +66,10 @@ impl Kind {
     pub(in crate::key) const BYTES: Self = Self(125);
     pub(in crate::key) const NUMBERS: Self = Self(126);
     pub(in crate::key) const SIGNED_NUMBERS: Self = Self(127);
+    /// These two follow [`OTHER_LIST`](Self::OTHER_LIST), which no list of integers does.
+    #[cfg(feature = "uuid")]
+    pub(in crate::key) const UUIDS: Self = Self::NUMBERS;
+    pub(in crate::key) const ELEMENTS: Self = Self::SIGNED_NUMBERS;
 
     /// The bit of the last value of a segment. Without it, `("a", "bc")` and `("ab", "c")` could be equal for
     /// types that write a varying number of values.

@@ -4,7 +4,7 @@
 //! those of an earlier one. Each value has a kind, and strings also have a length. So the same compact key
 //! always means the same string key, whatever the types of the values are.
 //!
-//! A long string or list of integers takes two words: see `fingerprint.rs`. A key that runs out of words is
+//! A long string or list takes two words: see `fingerprint.rs`. A key that runs out of words is
 //! *folded*: all that it has so far becomes one fingerprint, and further values follow that.
 
 #![allow(clippy::inline_always, reason = "a hit computes the constant parts of its key at compile time")]
@@ -31,7 +31,7 @@ const HEAD: usize = 3;
 /// The number of values whose kinds share a word.
 const VALUES: u32 = 8;
 
-/// A longer list of integers or ids takes one fingerprint, which is faster than a value for each element.
+/// A longer list takes one fingerprint, which is faster than a value for each element.
 pub(super) const MAX_ELEMENTS: usize = 8;
 
 /// The longest text in a compact key, in bytes.
@@ -65,6 +65,18 @@ pub(crate) struct CompactKey {
     used: usize,
     /// The bytes of `kinds` that are taken.
     values: u32,
+    role: Role,
+}
+
+/// What a [`CompactKey`] stands for.
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+enum Role {
+    #[default]
+    Key,
+    /// One element of a long list.
+    Element,
+    /// An element that has a fingerprint, and so must not be a part of that of its list.
+    LargeElement,
 }
 
 /// Leaves out the words, which may be fingerprints. Users can print it through a `SegmentWriter`.
@@ -114,6 +126,41 @@ impl CompactKey {
         }
     }
 
+    /// Adds a long value.
+    pub(super) fn push_fingerprint(&mut self, kind: Kind, fingerprint: impl FnOnce() -> [u64; 2]) {
+        if !self.gives_up_as_element() {
+            self.push(kind, fingerprint());
+        }
+    }
+
+    /// Makes this an empty element of a long list. Only the words that an element uses are read, so the
+    /// others stay.
+    #[inline(always)]
+    pub(super) fn begin_element(&mut self) {
+        *self = Self { kinds: 0, used: 0, values: 0, role: Role::Element, ..*self };
+    }
+
+    /// Call it before a fingerprint is computed. An element needs none: its list is written again, element
+    /// by element.
+    #[inline]
+    pub(super) fn gives_up_as_element(&mut self) -> bool {
+        if self.role == Role::Key {
+            return false;
+        }
+        self.role = Role::LargeElement;
+        true
+    }
+
+    /// Adds an element to the fingerprint of its list. Returns `false` if it is too large for that.
+    #[inline(always)]
+    pub(super) fn add_to(&self, list: &mut fingerprint::Words) -> bool {
+        // The count says where the element ends.
+        list.add(self.used as u64);
+        list.add(self.kinds);
+        self.words[..self.used].iter().for_each(|&word| list.add(word));
+        self.role == Role::Element
+    }
+
     /// Adds a string.
     #[inline]
     pub(crate) fn push_text(&mut self, text: &str) {
@@ -129,7 +176,7 @@ impl CompactKey {
     #[cold]
     #[inline(never)]
     fn push_long_text(&mut self, text: &str) {
-        self.push(Kind::LONG_TEXT, fingerprint::of_bytes(text.as_bytes()));
+        self.push_fingerprint(Kind::LONG_TEXT, || fingerprint::of_bytes(text.as_bytes()));
     }
 
     /// Adds at most [`MAX_TEXT`] bytes as words. This is always inlined, because the compiler can compute
@@ -248,8 +295,10 @@ impl CompactKey {
     fn fold(&mut self) {
         let mut all = [self.kinds; WORDS + 1];
         all[..WORDS].copy_from_slice(&self.words);
-        *self = Self { kinds: FOLDED, words: [0; WORDS], used: FINGERPRINT, values: 2 };
-        self.words[..FINGERPRINT].copy_from_slice(&fingerprint::of_full_key(all));
+        *self = Self { kinds: FOLDED, words: [0; WORDS], used: FINGERPRINT, values: 2, role: self.role };
+        if !self.gives_up_as_element() {
+            self.words[..FINGERPRINT].copy_from_slice(&fingerprint::of_full_key(all));
+        }
     }
 }
 

@@ -1,5 +1,6 @@
 //! Equal compact keys mean equal string keys.
 
+use std::cell::Cell;
 use std::collections::{BTreeSet, HashMap, HashSet, VecDeque};
 use std::net::{Ipv4Addr, SocketAddrV4};
 use std::time::Duration;
@@ -148,6 +149,54 @@ fn a_folded_key_depends_on_each_value_and_on_their_number() {
             assert!(length == 0 || seen.insert(both_forms(words).0), "{changed} of {length}");
         }
     }
+}
+
+#[test]
+fn long_lists_with_the_same_compact_form_have_the_same_text() {
+    // The last three are too large for the fingerprint of their list.
+    let values: [Value; 9] = [
+        |_| {},
+        |out| 0_u64.write_segment(out),
+        |out| 1_u64.write_segment(out),
+        |out| (0_u64, 0_u64).write_segment(out),
+        |out| 0_f64.write_segment(out),
+        |out| "0".repeat(88).write_segment(out),
+        |out| "0".repeat(89).write_segment(out),
+        |out| [0_u128; 6].write_segment(out),
+        |out| [0_f64; 9].write_segment(out),
+    ];
+    let mut texts = HashMap::new();
+    // The longer lists fill several chunks of a fingerprint.
+    for length in [8, 9, 10, 43, 44, 100] {
+        for (usual, other) in values.iter().flat_map(|one| values.iter().map(move |other| (one, other))) {
+            for changed in 0..length {
+                let element = |at| Segment(vec![if at == changed { *other } else { *usual }]);
+                let (compact, text) = both_forms((0..length).map(element).collect::<Vec<_>>());
+                assert_eq!(*texts.entry(compact).or_insert_with(|| text.clone()), text);
+            }
+        }
+    }
+    assert!(texts.len() > 14_000, "{} compact keys", texts.len());
+}
+
+#[test]
+fn each_level_of_a_tree_is_written_a_few_times() {
+    struct Tree<'a>(&'a Cell<usize>, Vec<Self>);
+
+    impl KeySegment for Tree<'_> {
+        fn write_segment(&self, out: &mut SegmentWriter<'_>) {
+            self.0.update(|writes| writes + 1);
+            self.1.write_segment(out);
+        }
+    }
+
+    let writes = Cell::new(0);
+    let leaf = || Tree(&writes, Vec::new());
+    let level = |below, _| {
+        Tree(&writes, std::iter::once(below).chain(std::iter::repeat_with(leaf).take(9)).collect())
+    };
+    KeyBuf::with_compact().push_segment(&(0..16).fold(leaf(), level));
+    assert!(writes.get() <= 3 * 161, "{writes:?}");
 }
 
 #[test]

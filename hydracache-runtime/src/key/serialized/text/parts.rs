@@ -24,8 +24,11 @@ pub(super) struct Span {
 }
 
 impl Span {
-    fn key(self, text: &str) -> &[u8] {
-        &text.as_bytes()[self.start..self.end_of_key]
+    /// What the parts are sorted by. The first byte decides most comparisons, without a call of `memcmp`.
+    #[inline]
+    fn key(self, text: &str) -> (Option<&u8>, &[u8]) {
+        let key = &text.as_bytes()[self.start..self.end_of_key];
+        (key.first(), key)
     }
 }
 
