@@ -28,6 +28,7 @@ impl Unanswered {
 }
 
 impl Drop for Unanswered {
+    #[inline]
     fn drop(&mut self) {
         if let Some((engine, end)) = &self.0 {
             frame::with_reads(|reads| reads.track(|all| all.add_end(engine.version_table(), *end)));
