@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 
 use hydracache_runtime::db_support::tags_of_id;
-use hydracache_runtime::{CacheEntity, CacheKey, CacheKeyBuilder, KeySegment, Tag};
+use hydracache_runtime::{CacheEntity, CacheKeyBuilder, KeySegment, Tag};
 
 use super::options::{QueryOptions, only_method, preset_methods, query_options_methods};
 
@@ -81,10 +81,19 @@ impl QueryCachePolicy {
     where
         E::Id: Sized,
     {
-        self.query_options.tags.add_entity::<E>();
-        self.query_options.tags.lookup = Some(E::ENTITY.into());
-        let key: CacheKey = E::entity_key(&id);
-        self.about(E::ENTITY).keyed(key.as_str(), KeyKind::OfRow).tags(tags_of_id::<E>(&id))
+        self.look_up::<E>(&id);
+        self
+    }
+
+    /// [`for_cache_entity`](Self::for_cache_entity) in place. A policy is large, and each hit builds one.
+    pub(super) fn look_up<E: CacheEntity + 'static>(&mut self, id: &E::Id) {
+        let tags = &mut self.query_options.tags;
+        tags.add_entity::<E>();
+        tags.lookup = Some(E::ENTITY.into());
+        tags_of_id::<E>(id).for_each(|tag| tags.tags.push(tag));
+        self.subject = Some(E::ENTITY.into());
+        self.key = Some(E::entity_key(id).as_str().to_owned());
+        self.key_kind = KeyKind::OfRow;
     }
 
     /// Caches the result as a whole collection: its key and one of its tags are `name`. Writes of an entity

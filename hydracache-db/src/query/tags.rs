@@ -64,9 +64,9 @@ enum Reach {
 impl QueryTags {
     /// Lets the result take tags from its rows, if they are of the type `E`.
     pub(crate) fn add_entity<E: CacheEntity + 'static>(&mut self) {
-        let collections = other_collections(E::ENTITY, E::COLLECTION).into_iter().chain(E::collection_tag());
         let others = self.collections.len();
-        self.collections.extend(collections.map(Tag::from));
+        self.collections.extend(other_collections(E::ENTITY, E::COLLECTION).into_iter().map(Tag::from));
+        self.collections.extend(E::collection_tag().map(Tag::from));
         self.entity = Some(RowType {
             id: TypeId::of::<E>(),
             name: E::ENTITY,
