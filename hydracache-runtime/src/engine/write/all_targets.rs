@@ -51,7 +51,7 @@ pub(super) fn write_all(
     let _atomic =
         AtomicInvalidation::new(targets.iter().map(|(_, (engine, what, _))| (&engine.invalidating, *what)));
     let mut messages = SmallVec::<Message<'_>, 1>::new();
-    let mut positions = Positions::default();
+    let mut positions = Positions::new(targets.len());
     let mut local = Ok(());
     let mut panicked = None;
     for (position, &(engine, what, by)) in targets {

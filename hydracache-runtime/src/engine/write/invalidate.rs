@@ -154,7 +154,8 @@ impl Engine {
         // An implied tag has other entries, which may be made of those with this one. So all forms must be
         // invalidated as one.
         let start = tag::Reserved::Start.strip(tag);
-        let _atomic = if start.is_none() && tag::implied::by(tag).is_empty() {
+        let implied = tag::implied::by(tag);
+        let _atomic = if start.is_none() && implied.is_empty() {
             None
         } else {
             Some(AtomicInvalidation::of(&self.invalidating, &[CacheInvalidation::Tag(tag.to_owned())]))
@@ -163,10 +164,12 @@ impl Engine {
             let _writing = self.writing(Written::Tags(start));
             self.validity.invalidate_tags_from(start);
         }
-        for form in tag::implied::with_forms(tag) {
-            let _writing = self.writing(Written::Tag(&form));
-            self.end_tag(&form);
-        }
+        let end = |form: &str| {
+            let _writing = self.writing(Written::Tag(form));
+            self.end_tag(form);
+        };
+        implied.iter().copied().for_each(end);
+        tag::implied::own_forms(tag).for_each(|form| end(&form));
         // No user has written such a tag, so counters and events leave it out.
         if tag::Reserved::is_internal(tag) {
             self.record_invalidation(Scope::Tag, tag.into(), None, by);

@@ -6,6 +6,7 @@
 //! the value gets a stamp from after them.
 
 use foldhash::HashSet;
+use smallvec::SmallVec;
 
 use super::all_targets::{InCache, write_all};
 use super::{Intent, WriteKind};
@@ -33,7 +34,7 @@ pub(crate) fn write_with_values(targets: &[InCache<'_>], values: Vec<WrittenValu
     let keys: Vec<_> = values.iter().map(|value| (Arc::clone(&value.engine), key(value))).collect();
     let of_values = keys.iter().map(|(engine, key)| (&**engine, key, Initiator::Caller));
     // The keys of the values come last, so that a value is stored after all tags were invalidated.
-    let all: Vec<_> = targets.iter().copied().chain(of_values).collect();
+    let all: SmallVec<_, 4> = targets.iter().copied().chain(of_values).collect();
     let mut values: Vec<_> = values.into_iter().map(|value| Storing::begin(value, targets)).collect();
     let receipt = write_all(WriteKind::SourceChanged, &all, &mut |position, (engine, what, by)| {
         if let Some(at) = position.checked_sub(targets.len()) {
