@@ -2,13 +2,14 @@
 //!
 //! The body may also panic or be cancelled. So a guard borrows these arguments, lends them to the body, and
 //! evaluates the targets when it is dropped. If that cannot compile, the write invalidates all that the
-//! targets could name.
+//! targets could name. So it does if the body may change an argument that it owns, which no guard can borrow.
 
 use proc_macro2::{TokenStream, TokenTree};
 use quote::{ToTokens, quote_spanned};
 use syn::ext::IdentExt;
 use syn::{FnArg, Ident, Lifetime, Pat, ReceiverKind, Type};
 
+use super::changes::Changes;
 use super::other_self::with_other_self;
 use super::returned_future::lifetimes_of;
 use crate::cached::signature::Signature;
@@ -23,18 +24,29 @@ struct Exclusive {
     can_be_lent: bool,
 }
 
-/// The `&mut` arguments of a write.
-pub(super) struct Exclusives(Vec<Exclusive>);
+/// The arguments that a write may change.
+pub(super) struct Exclusives {
+    borrowed: Vec<Exclusive>,
+    /// What the body changes of the other arguments.
+    owned: Changes,
+}
 
 impl Exclusives {
     pub(super) fn of(signature: &Signature) -> Self {
         let body = signature.item.block.to_token_stream();
-        let all = signature.item.sig.inputs.iter().filter_map(|input| Exclusive::of(input, signature));
-        Self(all.filter(|one| one.is_in(&body)).collect())
+        let mut owned = Changes::of(signature);
+        let mut borrowed = Vec::new();
+        for one in signature.item.sig.inputs.iter().filter_map(|input| Exclusive::of(input, signature)) {
+            owned.leave_out(&one.name);
+            if one.is_in(&body) {
+                borrowed.push(one);
+            }
+        }
+        Self { borrowed, owned }
     }
 
     pub(super) fn are_in(&self, code: &TokenStream) -> bool {
-        self.0.iter().any(|one| one.is_in(code))
+        self.borrowed.iter().any(|one| one.is_in(code)) || self.owned.affect(code)
     }
 
     /// `again` evaluates the targets that use them, and `widest` all that those could name. Both give a
@@ -45,12 +57,14 @@ impl Exclusives {
         widest: TokenStream,
         signature: &Signature,
     ) -> Changing {
-        let used: Vec<_> = self.0.into_iter().filter(|one| one.is_in(&again)).collect();
+        let used: Vec<_> = self.borrowed.into_iter().filter(|one| one.is_in(&again)).collect();
         let body = signature.item.block.to_token_stream();
         let has_self = used.iter().any(|one| one.name == "self");
         let hides_self = captures_self(&again) || has_self && captures_self(&body);
-        let can_be_lent =
-            used.iter().all(|one| one.can_be_lent) && !leaves_closure(again.clone()) && !hides_self;
+        let can_be_lent = used.iter().all(|one| one.can_be_lent)
+            && !leaves_closure(again.clone())
+            && !hides_self
+            && !self.owned.affect(&again);
         let lent = can_be_lent.then(|| used.into_iter().map(|one| one.name).collect());
         Changing { lent, again, widest }
     }
@@ -200,7 +214,7 @@ mod tests {
             ("fn f(mut user: &mut User)", false),
         ] {
             let signature = Signature::new(syn::parse_str(&format!("{function} {{ user }}")).unwrap(), None);
-            assert_eq!(Exclusives::of(&signature).0[0].can_be_lent, expected, "{function}");
+            assert_eq!(Exclusives::of(&signature).borrowed[0].can_be_lent, expected, "{function}");
         }
     }
 }
