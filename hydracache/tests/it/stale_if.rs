@@ -1,5 +1,6 @@
 //! `stale_if`: an outage allows a stale value, and a refusal ends it.
 
+use std::collections::HashMap;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -152,4 +153,72 @@ fn a_refusal_in_the_background_removes_the_value() {
         in_the_background(&clock, &keys, async || ahead(&keys).await).await;
         in_the_background(&clock, &keys, async || revalidated_blocking(&keys)).await;
     }));
+}
+
+#[cached(skip(keys, desk), ttl = "1d")]
+async fn greeting(keys: &Keys, desk: &Desk) -> Result<u64, Refusal> {
+    desk.load(&[]).await.unwrap();
+    owner(keys).await
+}
+
+#[tokio::test]
+async fn a_refusal_invalidates_what_was_computed_from_the_value() {
+    timed(async |clock, keys| {
+        let desk = Desk::default();
+        assert_eq!(greeting(&keys, &desk).await, Ok(7));
+
+        keys.set(Err(Refusal::Down));
+        clock.advance(seconds(20));
+        assert_eq!(owner(&keys).await, Ok(7));
+        assert_eq!((greeting(&keys, &desk).await, desk.loads()), (Ok(7), 1), "an outage is no answer");
+
+        keys.set(Err(Refusal::Revoked));
+        clock.advance(seconds(20));
+        assert_eq!(owner(&keys).await, Err(Refusal::Revoked));
+        assert_eq!(greeting(&keys, &desk).await, Err(Refusal::Revoked));
+    })
+    .await;
+}
+
+#[cached(skip(keys))]
+async fn is_known(keys: &Keys) -> bool {
+    ahead(keys).await.is_ok()
+}
+
+#[test]
+fn a_refusal_in_the_background_invalidates_the_callers_too() {
+    with_one_blocking_thread(timed(async |clock, keys| {
+        assert!(is_known(&keys).await);
+        keys.set(Err(Refusal::Revoked));
+        clock.advance(seconds(20));
+        assert_eq!(ahead(&keys).await, Ok(7), "this call starts the refresh");
+        finish_refreshes().await;
+        assert!(!is_known(&keys).await);
+
+        assert_eq!(ahead(&keys).await, Err(Refusal::Revoked));
+        assert_eq!(is_known::peek(), Some(false), "a repeated refusal removes no value");
+    }));
+}
+
+#[cached(bulk = ids, skip(keys), ttl = "10s", stale_on_error = "1h", stale_if = |_| false)]
+async fn owners(keys: &Keys, ids: &[u64]) -> Result<HashMap<u64, u64>, Refusal> {
+    let owner = keys.owner()?;
+    Ok(ids.iter().map(|id| (*id, owner)).collect())
+}
+
+#[cached(skip(keys), ttl = "1d")]
+async fn are_known(keys: &Keys) -> bool {
+    owners(keys, &[1, 2]).await.is_ok()
+}
+
+#[tokio::test]
+async fn a_refusal_of_a_bulk_function_invalidates_its_callers() {
+    timed(async |clock, keys| {
+        assert!(are_known(&keys).await);
+        keys.set(Err(Refusal::Revoked));
+        clock.advance(seconds(20));
+        assert_eq!(owners(&keys, &[2]).await, Err(Refusal::Revoked));
+        assert!(!are_known(&keys).await);
+    })
+    .await;
 }
