@@ -19,7 +19,7 @@ use super::{Engine, ReadStamp};
 use crate::base::error::Error;
 use crate::base::fault_injection::{PlantedBug, planted};
 use crate::base::sync::Arc;
-use crate::entry::load_policy::{LoadPolicy, Times, nanos};
+use crate::entry::load_policy::{LoadPolicy, Times};
 use crate::entry::options::CacheOptions;
 use crate::entry::{Entry, EntryParts, Unfinished};
 use crate::key::Key;
@@ -102,7 +102,7 @@ impl Engine {
             created,
             fresh_until,
             deadline: spec.deadline_for_callers(created),
-            idle: settings.idle.map_or(0, nanos),
+            idle: spec.idle(),
             windows,
             version: settings.version,
             // A refused entry is still built, because the caller and the waiters get its value.

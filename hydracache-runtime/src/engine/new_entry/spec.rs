@@ -57,7 +57,7 @@ impl EntrySpec {
             None => (read_stamp.at, Tick::NEVER, settings.jitter),
         };
         let inherited = match &self.dependencies {
-            Some(all) => all.end(matches!(settings.inherits, Inherits::WithoutTtl | Inherits::All)),
+            Some(all) => all.end(self.inherits_durations()),
             None => Tick::NEVER,
         };
         let own = match settings.ttl {
@@ -68,6 +68,27 @@ impl EntrySpec {
         };
         let deadline = self.deadline.unwrap_or(Tick::NEVER).min(self.inherited_deadline());
         Times { created, fresh_until: own.min(limit).min(inherited).min(deadline), pause: Pause::NONE }
+    }
+
+    /// Whether the entry takes the plain durations of the values that its loader has read, besides deadlines.
+    #[inline]
+    fn inherits_durations(&self) -> bool {
+        matches!(self.settings.inherits, Inherits::WithoutTtl | Inherits::All)
+    }
+
+    /// The time to idle in nanoseconds, or 0 for none.
+    ///
+    /// That of an inner value is inherited as a time to idle, and not as an expiry. Without this entry, each
+    /// of its hits would have kept the inner value alive.
+    #[inline]
+    pub(super) fn idle(&self) -> u64 {
+        let own = self.settings.idle.map(nanos);
+        match &self.dependencies {
+            Some(all) if all.idle != u64::MAX && self.inherits_durations() => {
+                all.idle.min(own.unwrap_or(u64::MAX))
+            }
+            _ => own.unwrap_or(0),
+        }
     }
 
     /// The first deadline of the values that the entry was made of, here or in another process.

@@ -65,6 +65,55 @@ fn the_attribute_inherits_too() {
     });
 }
 
+#[cached(skip(is_open), idle = "30m")]
+fn session(is_open: bool) -> bool {
+    is_open
+}
+
+#[cached(skip(is_open))]
+fn role(is_open: bool) -> bool {
+    session(is_open)
+}
+
+#[cached(skip(is_open), idle = "1d")]
+fn menu(is_open: bool) -> bool {
+    role(is_open)
+}
+
+#[cached(skip(is_open), ttl = "1d")]
+fn with_own_ttl(is_open: bool) -> bool {
+    session(is_open)
+}
+
+#[cached(skip(is_open), ttl = "1d", inherit_ttl)]
+fn with_both(is_open: bool) -> bool {
+    session(is_open)
+}
+
+#[cached(skip(is_open), inherit_ttl = false)]
+fn cut_off(is_open: bool) -> bool {
+    session(is_open)
+}
+
+/// Whether the value of a caller of `session` stays while it is in use, and after a pause of 30 minutes.
+fn stays(call: fn(bool) -> bool) -> (bool, bool) {
+    let clock = ManualClock::new();
+    crate::support::runtime_over(HydraCache::local().clock(clock.clone()).build()).sync_scope(|| {
+        assert!(call(true));
+        let after = |minutes: u32| {
+            clock.advance(minutes * MINUTE);
+            call(false)
+        };
+        ([29; 3].into_iter().all(after), after(30))
+    })
+}
+
+#[test]
+fn a_time_to_idle_is_inherited_like_a_time_to_live() {
+    assert_eq!([stays(role), stays(menu), stays(with_both)], [(true, false); 3]);
+    assert_eq!([stays(with_own_ttl), stays(cut_off)], [(true, true); 2]);
+}
+
 #[cached(skip(row), tags = |ban: &Option<u64>| ban.iter().map(|id| format!("ban:{id}")).collect::<Vec<_>>())]
 fn find_ban(row: Option<u64>) -> Option<u64> {
     row
