@@ -2,14 +2,13 @@
 //!
 //! The body may also panic or be cancelled. So a guard borrows these arguments, lends them to the body, and
 //! evaluates the targets when it is dropped. If that cannot compile, the write invalidates all that the
-//! targets could name. So it does if the body may change an argument that it owns, which no guard can borrow.
+//! targets could name.
 
 use proc_macro2::{TokenStream, TokenTree};
 use quote::{ToTokens, quote_spanned};
 use syn::ext::IdentExt;
 use syn::{FnArg, Ident, Lifetime, Pat, ReceiverKind, Type};
 
-use super::changes::Changes;
 use super::other_self::with_other_self;
 use super::returned_future::lifetimes_of;
 use crate::cached::signature::Signature;
@@ -24,29 +23,18 @@ struct Exclusive {
     can_be_lent: bool,
 }
 
-/// The arguments that a write may change.
-pub(super) struct Exclusives {
-    borrowed: Vec<Exclusive>,
-    /// What the body changes of the other arguments.
-    owned: Changes,
-}
+/// The `&mut` arguments of a write.
+pub(super) struct Exclusives(Vec<Exclusive>);
 
 impl Exclusives {
     pub(super) fn of(signature: &Signature) -> Self {
         let body = signature.item.block.to_token_stream();
-        let mut owned = Changes::of(signature);
-        let mut borrowed = Vec::new();
-        for one in signature.item.sig.inputs.iter().filter_map(|input| Exclusive::of(input, signature)) {
-            owned.leave_out(&one.name);
-            if one.is_in(&body) {
-                borrowed.push(one);
-            }
-        }
-        Self { borrowed, owned }
+        let all = signature.item.sig.inputs.iter().filter_map(|input| Exclusive::of(input, signature));
+        Self(all.filter(|one| one.is_in(&body)).collect())
     }
 
     pub(super) fn are_in(&self, code: &TokenStream) -> bool {
-        self.borrowed.iter().any(|one| one.is_in(code)) || self.owned.affect(code)
+        self.0.iter().any(|one| one.is_in(code))
     }
 
     /// `again` evaluates the targets that use them, and `widest` all that those could name. Both give a
@@ -57,35 +45,40 @@ impl Exclusives {
         widest: TokenStream,
         signature: &Signature,
     ) -> Changing {
-        let used: Vec<_> = self.borrowed.into_iter().filter(|one| one.is_in(&again)).collect();
+        let used: Vec<_> = self.0.into_iter().filter(|one| one.is_in(&again)).collect();
         let body = signature.item.block.to_token_stream();
         let has_self = used.iter().any(|one| one.name == "self");
         let hides_self = captures_self(&again) || has_self && captures_self(&body);
-        let can_be_lent = used.iter().all(|one| one.can_be_lent)
-            && !leaves_closure(again.clone())
-            && !hides_self
-            && !self.owned.affect(&again);
+        let can_be_lent =
+            used.iter().all(|one| one.can_be_lent) && !leaves_closure(again.clone()) && !hides_self;
         let lent = can_be_lent.then(|| used.into_iter().map(|one| one.name).collect());
         Changing { lent, again, widest }
     }
 }
 
+/// Whether an argument is or contains a `&mut`.
+pub(super) fn is_exclusive(input: &FnArg, signature: &Signature) -> bool {
+    Exclusive::of(input, signature).is_some()
+}
+
 impl Exclusive {
     fn of(input: &FnArg, signature: &Signature) -> Option<Self> {
-        let (name, lifetime, is_plain) = match input {
+        let (name, (lifetime, is_bare), is_plain) = match input {
             FnArg::Receiver(receiver) => match &receiver.kind {
-                ReceiverKind::Reference(_, lifetime, Some(_)) => (receiver.self_token.into(), lifetime, true),
-                ReceiverKind::Typed(_, ty) => (receiver.self_token.into(), exclusive_lifetime(ty)?, true),
+                ReceiverKind::Reference(_, lifetime, Some(_)) => {
+                    (receiver.self_token.into(), (lifetime.as_ref(), true), true)
+                }
+                ReceiverKind::Typed(_, ty) => (receiver.self_token.into(), exclusive_reference(ty)?, true),
                 _ => return None,
             },
             FnArg::Typed(typed) => {
                 let Pat::Ident(pattern) = &*typed.pat else { return None };
                 // The body may assign another reference to a `mut` binding.
                 let is_plain = pattern.mutability.is_none() && typed.attrs.is_empty();
-                (pattern.ident.clone(), exclusive_lifetime(&typed.ty)?, is_plain)
+                (pattern.ident.clone(), exclusive_reference(&typed.ty)?, is_plain)
             }
         };
-        Some(Self { name, can_be_lent: is_plain && !may_be_kept(input, lifetime.as_ref(), signature) })
+        Some(Self { name, can_be_lent: is_bare && is_plain && !may_be_kept(input, lifetime, signature) })
     }
 
     fn is_in(&self, code: &TokenStream) -> bool {
@@ -93,11 +86,12 @@ impl Exclusive {
     }
 }
 
-/// The lifetime of a `&mut T`, which may be elided. `None` for other types.
-fn exclusive_lifetime(ty: &Type) -> Option<&Option<Lifetime>> {
+/// The lifetime of a `&mut T`, which may be elided, and whether that is the whole type, unlike in
+/// `Option<&mut T>`. `None` for other types.
+fn exclusive_reference(ty: &Type) -> Option<(Option<&Lifetime>, bool)> {
     match ty {
-        Type::Reference(reference) if reference.mutability.is_some() => Some(&reference.lifetime),
-        _ => None,
+        Type::Reference(reference) => reference.mutability.map(|_| (reference.lifetime.as_ref(), true)),
+        _ => mentions(&ty.to_token_stream(), "mut").then_some((None, false)),
     }
 }
 
@@ -212,9 +206,10 @@ mod tests {
             ("fn f(user: &mut User) -> impl Sized", false),
             ("fn f<'a>(user: &'a mut User, all: &mut Vec<&'a User>)", false),
             ("fn f(mut user: &mut User)", false),
+            ("fn f(user: Option<&mut User>)", false),
         ] {
             let signature = Signature::new(syn::parse_str(&format!("{function} {{ user }}")).unwrap(), None);
-            assert_eq!(Exclusives::of(&signature).borrowed[0].can_be_lent, expected, "{function}");
+            assert_eq!(Exclusives::of(&signature).0[0].can_be_lent, expected, "{function}");
         }
     }
 }

@@ -123,81 +123,42 @@ fn so_does_a_failed_assertion() {
     isolated_sync(|| Player { squad: 0 }.checked());
 }
 
-impl Player {
-    fn promote(&mut self) {
-        self.squad += 1;
-    }
-
-    #[invalidates(tags = ["squad:{self.squad}"])]
-    fn promoted(mut self) -> Self {
-        self.promote();
-        self
-    }
-}
-
-#[async_trait::async_trait]
-trait Club {
-    async fn sign(&self, player: Player);
-}
-
-#[async_trait::async_trait]
-impl Club for () {
-    #[invalidates(squad(player.squad))]
-    async fn sign(&self, mut player: Player) {
-        player.promote();
-    }
-}
-
 #[test]
-fn the_new_target_in_an_owned_argument_is_invalidated() {
-    #[invalidates(tags = ["squad:{player.squad}"])]
-    fn assigned(mut player: Player) -> Player {
-        player.squad = 2;
-        player
-    }
-    #[invalidates(squad(id), at = commit(list))]
-    fn replaced(mut id: u64, list: &CommitList) -> u64 {
-        id += 1;
-        list.commit().fire();
-        id
-    }
-    #[invalidates(for one in &all { squad(one.squad) })]
-    fn rebound(all: Vec<Player>) {
-        let mut all = all;
-        all.iter_mut().for_each(Player::promote);
-    }
+fn a_reference_inside_another_type_invalidates_all_that_the_target_could_name() {
     #[invalidates(for one in player.iter() { squad(one.squad) })]
     fn wrapped(player: Option<&mut Player>) {
-        player.into_iter().for_each(Player::promote);
+        if let Some(player) = player {
+            player.squad += 1;
+        }
     }
-    #[cache_put(squad(player.squad))]
-    fn put(mut player: Player) -> u64 {
-        Player::promote(&mut player);
-        9
-    }
-    let owned = || Player { squad: 1 };
-    let invalidated = [
-        invalidated_by(|_| assigned(owned())),
-        invalidated_by(|_| replaced(1, &CommitList::new())),
-        invalidated_by(|_| rebound(vec![owned()])),
-        invalidated_by(|player| wrapped(Some(player))),
-        invalidated_by(|_| put(owned())),
-        invalidated_by(|_| owned().promoted()),
-        invalidated_by(|_| ().sign(owned()).now_or_never()),
-    ];
-    assert_eq!(invalidated, [[1, 2, 3]; 7]);
+    assert_eq!(invalidated_by(|player| wrapped(Some(player))), [1, 2, 3]);
 }
 
 #[test]
-fn a_change_of_another_field_leaves_the_target_exact() {
+fn a_target_in_an_owned_argument_stays_exact() {
+    #[derive(Default)]
     struct Coach {
         squad: u64,
-        name: String,
+        games: u64,
+    }
+    impl Coach {
+        fn play(&mut self) {
+            self.games += 1;
+        }
     }
     #[invalidates(squad(coach.squad), tags = ["squad:{coach.squad}"])]
-    fn rename(mut coach: Coach) -> Coach {
-        coach.name.push_str(&coach.squad.to_string());
+    fn train(mut coach: Coach) -> Coach {
+        coach.games += 1;
+        coach.play();
+        Coach::play(&mut coach);
         coach
     }
-    assert_eq!(invalidated_by(|_| rename(Coach { squad: 1, name: String::new() })), [1]);
+    #[invalidates(squad(coach.squad))]
+    fn leave(coach: Coach) -> Coach {
+        let mut former = coach;
+        former.squad = 0;
+        former
+    }
+    let coach = || Coach { squad: 1, ..Coach::default() };
+    assert_eq!([invalidated_by(|_| train(coach())), invalidated_by(|_| leave(coach()))], [[1]; 2]);
 }
