@@ -111,3 +111,20 @@ fn an_alarm_outlives_the_runtime_of_its_task() {
         assert_eq!(wakes.recv_timeout(seconds(20)), Ok("alarm"));
     }
 }
+
+#[test]
+fn an_alarm_is_delivered_by_the_runtime_of_its_task() {
+    let [own, other] = [(); 2].map(|()| tokio::runtime::Builder::new_current_thread().build().unwrap());
+    let set_for_ever = || async { reporting_alarm(seconds(3_600)) };
+    let mut alarm = None;
+    let waiter = own.spawn(poll_fn(move |context| {
+        if alarm.is_some() {
+            return Poll::Ready(());
+        }
+        alarm = Some(Alarm::after(Duration::from_millis(100), context.waker().clone()));
+        Poll::Pending
+    }));
+    let _later = [&own, &other].map(|runtime| runtime.block_on(runtime.spawn(set_for_ever())).unwrap());
+    own.block_on(waiter).unwrap();
+    assert_eq!(other.metrics().num_alive_tasks(), 0);
+}

@@ -13,23 +13,21 @@ use tokio::runtime::{Handle, RuntimeFlavor};
 use tokio::task;
 
 use super::timer::{Alarm, wake_after, wake_all};
-use crate::base::sync::fork::process_id;
 use crate::base::sync::{Arc, PlainMutex};
 
 /// How long due alarms wait for their runtime. It may be blocked, while another thread needs them.
 const PATIENCE: Duration = Duration::from_secs(1);
 
 thread_local! {
-    /// Held weakly, so that only alarms keep a runtime's handle.
+    /// The relay of the runtime that has set an alarm last. Held weakly, so that only alarms keep a runtime's handle.
     static OF_THREAD: RefCell<Weak<Relay>> = const { RefCell::new(Weak::new()) };
 }
 
-/// The alarms of the tasks on one thread.
+/// The alarms that the tasks of one runtime have set on one thread.
 struct Relay {
-    /// The child of a `fork` must not use the locks of its parent.
-    process: u32,
-    /// The task that has set an alarm last, and its runtime.
-    latest: PlainMutex<(task::Id, Handle)>,
+    runtime: Handle,
+    /// The task that has set an alarm last.
+    latest: PlainMutex<task::Id>,
     due: PlainMutex<Vec<Waker>>,
 }
 
@@ -50,20 +48,18 @@ pub(super) fn for_timer_thread(waker: Waker) -> Waker {
 impl Relay {
     /// Makes `task` the latest of the `known` relay, or of a new one.
     fn note_alarm(known: &mut Weak<Self>, task: task::Id, runtime: Handle) -> Arc<Self> {
-        let process = process_id();
         if let Some(relay) = known.upgrade()
-            && relay.process == process
+            && relay.runtime.id() == runtime.id()
         {
-            *relay.latest.lock() = (task, runtime);
+            *relay.latest.lock() = task;
             return relay;
         }
-        let latest = PlainMutex::new((task, runtime));
-        let relay = Arc::new(Self { process, latest, due: PlainMutex::default() });
+        let relay = Arc::new(Self { runtime, latest: PlainMutex::new(task), due: PlainMutex::default() });
         *known = Arc::downgrade(&relay);
         relay
     }
 
-    fn add_due(self: &Arc<Self>, waker: Waker, runtime: &Handle) {
+    fn add_due(self: &Arc<Self>, waker: Waker) {
         let mut due = self.due.lock();
         due.push(waker);
         let is_first = due.len() == 1;
@@ -71,7 +67,7 @@ impl Relay {
         if is_first {
             let without_runtime = wake_after(PATIENCE, Arc::clone(self).into());
             let delivery = Delivery { relay: Arc::clone(self), _without_runtime: without_runtime };
-            runtime.spawn(async move { drop(delivery) });
+            self.runtime.spawn(async move { drop(delivery) });
         }
     }
 
@@ -108,13 +104,13 @@ struct Relayed {
 
 impl Wake for Relayed {
     fn wake(self: Arc<Self>) {
-        let (latest, runtime) = self.relay.latest.lock().clone();
+        let latest = *self.relay.latest.lock();
         // The latest task may be blocking the thread until this alarm. Any other one has returned from its
         // poll, or the latest one could not have run.
         if self.task == latest {
             self.waker.wake_by_ref();
         } else {
-            self.relay.add_due(self.waker.clone(), &runtime);
+            self.relay.add_due(self.waker.clone());
         }
     }
 }
