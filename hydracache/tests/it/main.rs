@@ -68,6 +68,7 @@ mod reference_cluster;
 mod reference_events;
 mod refresh_queue;
 mod renewing;
+#[cfg(feature = "toml")]
 mod replicas_on_a_bus;
 mod reports;
 mod returned_futures;
