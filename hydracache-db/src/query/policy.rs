@@ -35,7 +35,8 @@ use super::options::{QueryOptions, only_method, preset_methods, query_options_me
 #[derive(Debug, Clone, Default)]
 #[must_use = "a policy does nothing until a query uses it"]
 pub struct QueryCachePolicy {
-    pub(crate) query_options: QueryOptions,
+    /// Boxed, because each hit moves a policy several times.
+    pub(crate) query_options: Box<QueryOptions>,
     pub(crate) key: Option<String>,
     pub(super) key_kind: KeyKind,
     /// The name of the entity or collection, for errors.
@@ -62,6 +63,10 @@ impl QueryCachePolicy {
     query_options_methods!();
     only_method!();
 
+    pub(super) fn with_options(options: QueryOptions) -> Self {
+        Self { query_options: Box::new(options), key: None, key_kind: KeyKind::Given, subject: None }
+    }
+
     fn query_options_mut(&mut self) -> &mut QueryOptions {
         &mut self.query_options
     }
@@ -85,7 +90,7 @@ impl QueryCachePolicy {
         self
     }
 
-    /// [`for_cache_entity`](Self::for_cache_entity) in place. A policy is large, and each hit builds one.
+    /// [`for_cache_entity`](Self::for_cache_entity) in place.
     pub(super) fn look_up<E: CacheEntity + 'static>(&mut self, id: &E::Id) {
         let tags = &mut self.query_options.tags;
         tags.add_entity::<E>();

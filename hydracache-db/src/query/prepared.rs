@@ -93,7 +93,7 @@ impl<T: CacheValue> PreparedQuery<T> {
     pub fn id(&self, id: impl KeySegment) -> DbQuery<T> {
         let Prepared { db, policy: PreparedQueryPolicy { query_options, entity, ignore_case }, .. } =
             &*self.0;
-        let policy = QueryCachePolicy { query_options: query_options.clone(), ..QueryCachePolicy::default() };
+        let policy = QueryCachePolicy::with_options(query_options.clone());
         db.cached_with(match entity {
             Some(entity) if *ignore_case => policy.entity(entity, EntityId(id)),
             Some(entity) => policy.entity(entity, id),

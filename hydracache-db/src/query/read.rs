@@ -24,7 +24,7 @@ pub(crate) struct CacheRead<V> {
     pub(super) key_kind: KeyKind,
     /// `None` for a closure.
     pub(super) origin: Option<Origin>,
-    pub(super) query_options: QueryOptions,
+    pub(super) query_options: Box<QueryOptions>,
     /// A hit does not call it, and so computes no tags.
     pub(super) for_entry: fn(&QueryOptions, &DbCache) -> ForEntry,
     /// Whether a value satisfies the read. A cached value that does not is loaded again.

@@ -41,7 +41,7 @@ macro_rules! integers {
 
             #[inline]
             fn write_segment(&self, out: &mut SegmentWriter<'_>) {
-                out.value($kind(*self), [self.word()], |out| out.raw(itoa::Buffer::new().format(*self)));
+                out.value($kind(*self), [self.word()], |out| write_digits(*self, out));
             }
 
             #[inline]
@@ -59,6 +59,12 @@ integers! {
     u8 => |_| Kind::NUMBER, Kind::BYTES, write_bytes;
     u16, u32, u64, usize => |_| Kind::NUMBER, Kind::NUMBERS, write_numbers;
     i8, i16, i32, i64, isize => signed, Kind::SIGNED_NUMBERS, write_numbers;
+}
+
+/// Not inlined, so that the rest of `write_segment` always is. A hit needs no text.
+#[inline(never)]
+fn write_digits(number: impl itoa::Integer, out: &mut SegmentWriter<'_>) {
+    out.raw(itoa::Buffer::new().format(number));
 }
 
 /// Writes a list that is too long for a compact key, which gets its fingerprint instead. The text is that of

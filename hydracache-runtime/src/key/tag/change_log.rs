@@ -5,8 +5,8 @@
 //!
 //! The log only ever spares a check. In any doubt the reader checks everything, as it would without it.
 
-use std::sync::OnceLock;
-
+use foldhash::HashSet;
+use once_cell::race::OnceBox;
 use xxhash_rust::xxh3::xxh3_64;
 
 use crate::base::fault_injection::{PlantedBug, planted};
@@ -66,8 +66,8 @@ impl ChangeLog {
 pub(crate) struct CheckedNames {
     /// No change before this position of the log has broken one of them. 0 before the first check.
     until: AtomicU64,
-    /// Sorted. They are computed at the first check after a change, which many entries never have.
-    hashes: OnceLock<Box<[u32]>>,
+    /// They are computed at the first check after a change, which many entries never have.
+    hashes: OnceBox<HashSet<u32>>,
 }
 
 impl CheckedNames {
@@ -87,7 +87,7 @@ impl CheckedNames {
         let is_in_log = until != 0 && end - until <= KEPT as u64;
         let is_untouched = is_in_log && {
             let hashes = self.hashes(names);
-            (until..end).all(|at| log.hash_at(at).is_some_and(|hash| hashes.binary_search(&hash).is_err()))
+            (until..end).all(|at| log.hash_at(at).is_some_and(|hash| !hashes.contains(&hash)))
         };
         let hold = is_untouched || all_hold();
         if hold {
@@ -98,12 +98,8 @@ impl CheckedNames {
         hold
     }
 
-    fn hashes<'a, I: Iterator<Item = &'a str>>(&self, names: impl FnOnce() -> I) -> &[u32] {
-        self.hashes.get_or_init(|| {
-            let mut all: Box<[_]> = names().map(hash).collect();
-            all.sort_unstable();
-            all
-        })
+    fn hashes<'a, I: Iterator<Item = &'a str>>(&self, names: impl FnOnce() -> I) -> &HashSet<u32> {
+        self.hashes.get_or_init(|| Box::new(names().map(hash).collect()))
     }
 }
 
