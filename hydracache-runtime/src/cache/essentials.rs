@@ -103,8 +103,7 @@ impl HydraCache {
     /// Use it for a value that is current now. For a value that was read from the source earlier, use
     /// [`fill_token`](Self::fill_token) and [`fill`](Self::fill).
     ///
-    /// Other caches on the invalidation bus are not informed. Use [`write_intent`](Self::write_intent) for
-    /// that. With a [second tier](crate::LocalBuilder::tier) they are, and can read the new value there. It
+    /// With a [second tier](crate::LocalBuilder::tier), other processes can read the new value there. It
     /// counts as written when the awaited receipt returns.
     ///
     /// ```
