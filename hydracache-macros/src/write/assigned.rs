@@ -1,8 +1,8 @@
 //! Refuses a target that the body assigns in an argument that it owns.
 //!
-//! The target is evaluated before the body, which may consume the argument. So it cannot be evaluated again, as
-//! one with a `&mut` argument is. Only an assignment counts: a macro cannot see what a call changes, and most
-//! calls leave the id alone.
+//! The target is evaluated before the body, which may consume the argument. So it cannot be evaluated again,
+//! as one with a `&mut` argument is. Only an assignment counts: a macro cannot see what a call changes, and
+//! most calls leave the id alone.
 
 use proc_macro2::TokenStream;
 use quote::quote;

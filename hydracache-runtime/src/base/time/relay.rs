@@ -1,8 +1,9 @@
 //! Wakes the tasks of a current-thread runtime of tokio from inside that runtime.
 //!
 //! A task that another thread wakes enters the runtime's global queue. A busy runtime takes one task from
-//! there after every 31 others, and no later wake-up moves a task out of it. So the alarms of 200 callers would
-//! delay the last one by 6,200 polls. Instead, the timer thread spawns one task, which wakes all that are due.
+//! there after every 31 others, and no later wake-up moves a task out of it. So the alarms of 200 callers
+//! would delay the last one by 6,200 polls. Instead, the timer thread spawns one task, which wakes all that
+//! are due.
 
 use std::cell::RefCell;
 use std::sync::Weak;
@@ -19,7 +20,8 @@ use crate::base::sync::{Arc, PlainMutex};
 const PATIENCE: Duration = Duration::from_secs(1);
 
 thread_local! {
-    /// The relay of the runtime that has set an alarm last. Held weakly, so that only alarms keep a runtime's handle.
+    /// The relay of the runtime that has set an alarm last. Held weakly, so that only alarms keep a runtime's
+    /// handle.
     static OF_THREAD: RefCell<Weak<Relay>> = const { RefCell::new(Weak::new()) };
 }
 

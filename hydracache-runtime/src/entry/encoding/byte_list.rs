@@ -1,4 +1,5 @@
-//! A value that is a long list of bytes, such as the content of a file. It needs no packing, and no read-back.
+//! A value that is a long list of bytes, such as the content of a file. It needs no packing, and no
+//! read-back.
 
 use std::sync::Arc;
 

@@ -1,8 +1,8 @@
 //! Serializes a long list of numbers in one step, wherever it is in a value.
 //!
-//! `erased_serde` passes a list on number by number, which takes a dozen virtual calls for each. Only code that
-//! knows the type of the list can do better. So a thin serializer stands between each type and `erased_serde`.
-//! It is compiled for each type of the user, and so has no closures and few `?`.
+//! `erased_serde` passes a list on number by number, which takes a dozen virtual calls for each. Only code
+//! that knows the type of the list can do better. So a thin serializer stands between each type and
+//! `erased_serde`. It is compiled for each type of the user, and so has no closures and few `?`.
 
 #![allow(clippy::question_mark, reason = "`?` would compile more code for each type")]
 

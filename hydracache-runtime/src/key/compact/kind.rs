@@ -55,7 +55,8 @@ impl Kind {
     /// An empty string. Longer ones follow, up to [`MAX_TEXT`](super::MAX_TEXT).
     pub(super) const TEXT: u8 = 32;
     /// Tells the next list from a slice with the same values: it is a set or a map, whose text is sorted, or
-    /// its fingerprint is that of other elements than integers. This is the first kind after those of strings.
+    /// its fingerprint is that of other elements than integers. This is the first kind after those of
+    /// strings.
     pub(in crate::key) const OTHER_LIST: Self = Self(121);
     #[cfg(feature = "jiff")]
     pub(in crate::key) const TIMESTAMP_OF_JIFF: Self = Self(122);
