@@ -5,7 +5,6 @@ pub(crate) mod clock;
 mod kernel;
 pub(crate) mod position;
 pub(crate) mod quantity;
-mod relay;
 pub(crate) mod sleep;
 pub(crate) mod suspend;
 pub(crate) mod text;

@@ -16,7 +16,8 @@ use crate::codegen::reads::request::{Report, with_origin, with_origin_blocking};
 use crate::dependency::Reads;
 use crate::engine::context::frame::with_reads;
 use crate::engine::{Engine, Frame, TaskScope, tracked_in};
-use crate::entry::encoding::{self, PostcardCodec, Serializable};
+use crate::entry::encoding::{self, PostcardCodec};
+use crate::entry::type_info::serializable;
 use crate::functions::descriptors::call_site::CallSite;
 use crate::functions::registry::for_peers::report_problem;
 use crate::functions::registry::loader::{Loading, encode, not_provided};
@@ -117,7 +118,7 @@ impl Asked {
     {
         let bytes = if self.is_for_peer {
             let name = type_name::<V>();
-            let encode = |()| encoding::encode(Serializable::of(value), name, &PostcardCodec, site.version());
+            let encode = |()| encoding::encode(serializable(value), name, &PostcardCodec, site.version());
             match encoding::check_comparable(value, name).and_then(encode) {
                 Ok(bytes) => bytes,
                 Err(error) => {

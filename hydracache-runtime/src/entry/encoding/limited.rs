@@ -17,8 +17,8 @@ use std::fmt;
 
 use serde::de::{DeserializeSeed, Deserializer, EnumAccess, MapAccess, SeqAccess, VariantAccess, Visitor};
 
-use super::numbers::Kind;
 use crate::base::sync::stack::grow_stack;
+use crate::entry::numbers::Kind;
 
 /// The maximum number of options, lists, maps, structs and enums inside each other.
 pub(super) const MAX_DEPTH: u32 = 256;

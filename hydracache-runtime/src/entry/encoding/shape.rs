@@ -15,9 +15,9 @@ use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use super::codec::CodecError;
 use super::limited::{Exceeded, MAX_DEPTH};
-use super::numbers::{Kind, LONG, Packed};
-use super::packing::Serializable;
 use super::without_panic;
+use crate::entry::numbers::packing::Serializable;
+use crate::entry::numbers::{Kind, LONG, Packed};
 
 /// The shape of a value.
 pub(super) fn of(value: Serializable<'_>) -> Result<u64, CodecError> {

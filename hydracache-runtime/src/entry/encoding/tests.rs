@@ -8,6 +8,7 @@ use serde::ser::SerializeSeq as _;
 use serde::{Deserialize, Serialize, Serializer};
 
 use super::*;
+use crate::entry::type_info;
 use crate::entry::value::{CacheValue, ValueFormat};
 
 /// A codec of a user, which knows nothing of packed numbers.
@@ -34,7 +35,7 @@ const CODECS: [&dyn CacheCodec; 3] = [&PostcardCodec, &MessagePackCodec, &Plain]
 /// Writes a value under the name of `T`, as a deploy that changes a type does.
 fn read_as<T: CacheValue>(value: &impl CacheValue, codec: &dyn CacheCodec) -> Option<T> {
     let format = ValueFormat::<T>::encodable().erased;
-    let bytes = encode(Serializable::of(value), format.type_name(), codec, 0).ok()?;
+    let bytes = encode(type_info::serializable(value), format.type_name(), codec, 0).ok()?;
     format.decode(&bytes, codec, 0).ok()?.value().downcast_ref().cloned()
 }
 
@@ -108,7 +109,11 @@ fn assert_stored_alike<A: CacheValue, B: CacheValue>(packed: A, one_by_one: B) {
     drop(ValueFormat::encodable().enter(one_by_one.clone()));
     for codec in CODECS {
         let stored = |value| encode(value, "list", codec, 0).unwrap();
-        assert_eq!(stored(Serializable::of(&packed)), stored(Serializable::of(&one_by_one)), "{codec:?}");
+        assert_eq!(
+            stored(type_info::serializable(&packed)),
+            stored(type_info::serializable(&one_by_one)),
+            "{codec:?}"
+        );
     }
 }
 
@@ -157,7 +162,7 @@ fn a_long_list_inside_a_value_is_taken_at_once() {
     let value = everywhere(vec![7_u8; numbers::LONG]);
     let taken = Cell::new(0);
     let take = |list: numbers::Packed<'_>| taken.set(taken.get() + list.bytes.len());
-    let rest = postcard::to_vec(&*Serializable::of(&value).packed(&take)).unwrap();
+    let rest = postcard::to_vec(&*type_info::serializable(&value).packed(&take)).unwrap();
     assert_eq!(taken.get(), 4 * numbers::LONG);
     assert!(!rest.contains(&7), "{rest:?}");
 }
@@ -167,6 +172,6 @@ fn a_long_list_inside_a_value_is_taken_at_once() {
 fn the_bytes_of_a_long_list_never_change() {
     let bytes: Vec<u8> = (0..=u8::MAX).collect();
     drop(ValueFormat::encodable().enter(bytes.clone()));
-    let stored = encode(Serializable::of(&bytes), "alloc::vec::Vec<u8>", &PostcardCodec, 0).unwrap();
+    let stored = encode(type_info::serializable(&bytes), "alloc::vec::Vec<u8>", &PostcardCodec, 0).unwrap();
     assert_eq!(hex::encode(&stored[..28]), "4843017f2ffdd4d1952ba03107abd6f8ed7be9e5f3a113204840768a");
 }

@@ -1,4 +1,4 @@
-//! Asks a codec for a list, and for packed numbers if it has those. See `numbers.rs`.
+//! Asks a codec for a list, and for packed numbers if it has those. See `entry/numbers`.
 
 use std::borrow::Cow;
 use std::fmt;
@@ -8,9 +8,9 @@ use serde::Deserialize as _;
 use serde::de::value::SeqAccessDeserializer;
 use serde::de::{SeqAccess, Visitor};
 
-use super::super::numbers::{Kind, Packed};
 use super::source::{Event, Hint, Sink, Source, out_of_order};
 use super::{ANY, Narrow, Slot};
+use crate::entry::numbers::{Kind, Packed};
 
 /// The packed answer of a codec.
 pub(super) struct Numbers<'de>(Cow<'de, [u8]>, Kind);

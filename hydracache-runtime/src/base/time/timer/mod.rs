@@ -3,6 +3,8 @@
 //! The crate works without an async runtime, so it cannot use the timer of one. The thread starts with the
 //! first alarm and exits after ten seconds without alarms.
 
+mod relay;
+
 use std::collections::BTreeMap;
 use std::fmt;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -10,7 +12,6 @@ use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
 use std::task::Waker;
 use std::time::Duration;
 
-use super::relay;
 use crate::base::platform::{EventLoop, Instant};
 use crate::base::sync::fork::PerProcess;
 use crate::base::sync::start_thread;

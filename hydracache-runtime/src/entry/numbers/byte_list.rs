@@ -5,19 +5,17 @@ use std::sync::Arc;
 
 use serde::{Serialize, Serializer};
 
-use super::numbers::{Kind, LONG, Packed};
-use super::packing::Take;
-use crate::entry::content::AnyValue;
+use super::{AnyValue, Kind, LONG, Packed, Take};
 
 #[derive(Clone, Copy)]
-pub(super) struct ByteList<'a> {
+pub(in crate::entry) struct ByteList<'a> {
     bytes: &'a [u8],
     is_in_option: bool,
 }
 
 impl<'a> ByteList<'a> {
     /// Returns `None` for other types, and for a short list.
-    pub(super) fn of(value: &'a AnyValue) -> Option<Self> {
+    pub(in crate::entry) fn of(value: &'a AnyValue) -> Option<Self> {
         let list = Self::of_type::<Vec<u8>>(value, |list| list)
             .or_else(|| Self::of_type::<Box<[u8]>>(value, |list| list))
             .or_else(|| Self::of_type::<Arc<[u8]>>(value, |list| list))
@@ -35,7 +33,7 @@ impl<'a> ByteList<'a> {
     }
 }
 
-/// Serializes like [`Serializable::packed`](super::Serializable::packed), without a copy of the bytes.
+/// Serializes like `Serializable::packed`, without a copy of the bytes.
 pub(super) struct Taken<'a>(pub(super) ByteList<'a>, pub(super) Take<'a>);
 
 impl Serialize for Taken<'_> {

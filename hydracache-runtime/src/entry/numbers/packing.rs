@@ -12,14 +12,9 @@ use std::fmt::{self, Display};
 use serde::ser::{self, Impossible, Serialize, SerializeSeq as _, Serializer};
 
 use super::byte_list::{ByteList, Taken};
-use super::numbers::{Kind, LONG, Packed};
-use crate::entry::content::AnyValue;
-use crate::entry::type_info::value_as;
+use super::{AnyValue, Kind, LONG, Packed, Take};
 
-/// Gets a long list of numbers. The serializer then gets a unit in its place.
-pub(super) type Take<'a> = &'a dyn Fn(Packed<'_>);
-
-/// [`erase`] for the type of a value.
+/// Makes a [`Part`] of a value of one type.
 pub(crate) type Erase = for<'a> fn(&'a AnyValue, Lists<'a>) -> Box<dyn erased_serde::Serialize + 'a>;
 
 /// Who gets the long lists of numbers. Without one, they are serialized as usual.
@@ -27,17 +22,10 @@ pub(crate) type Erase = for<'a> fn(&'a AnyValue, Lists<'a>) -> Box<dyn erased_se
 #[allow(missing_debug_implementations, reason = "it is only a closure")]
 pub struct Lists<'a>(Option<Take<'a>>);
 
-pub(crate) fn erase<'a, T: Serialize + 'static>(
-    value: &'a AnyValue,
-    lists: Lists<'a>,
-) -> Box<dyn erased_serde::Serialize + 'a> {
-    Box::new(Part(value_as::<T>(value), lists))
-}
-
 /// A value whose type has `Serialize`.
 #[derive(Clone, Copy)]
 pub(crate) struct Serializable<'a> {
-    pub(super) value: &'a AnyValue,
+    pub(in crate::entry) value: &'a AnyValue,
     erase: Erase,
 }
 
@@ -46,17 +34,13 @@ impl<'a> Serializable<'a> {
         Self { value, erase }
     }
 
-    pub(crate) fn of<T: Serialize + Send + Sync + 'static>(value: &'a T) -> Self {
-        Self::new(value, erase::<T>)
-    }
-
     /// The value as its own `Serialize` shows it.
     pub(crate) fn plain(self) -> Box<dyn erased_serde::Serialize + 'a> {
         (self.erase)(self.value, Lists(None))
     }
 
     /// The value with a unit for each long list of numbers. `take` gets the list just before that unit.
-    pub(super) fn packed(self, take: Take<'a>) -> Box<dyn erased_serde::Serialize + 'a> {
+    pub(in crate::entry) fn packed(self, take: Take<'a>) -> Box<dyn erased_serde::Serialize + 'a> {
         match ByteList::of(self.value) {
             Some(list) => Box::new(Taken(list, take)),
             None => (self.erase)(self.value, Lists(Some(take))),
@@ -65,7 +49,7 @@ impl<'a> Serializable<'a> {
 }
 
 /// A value, or a part of one.
-struct Part<'a, T: ?Sized>(&'a T, Lists<'a>);
+pub(in crate::entry) struct Part<'a, T: ?Sized>(pub(in crate::entry) &'a T, pub(in crate::entry) Lists<'a>);
 
 impl<T: Serialize + ?Sized> Serialize for Part<'_, T> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {

@@ -1,10 +1,15 @@
 //! Decodes a `Vec` of numbers in one step. One by one, each number takes a dozen virtual calls. `packing.rs`
 //! does the same for encoding.
 //!
-//! A deserializer has no such request, and a codec of the user must see a usual list. So `narrow/` leaves the
-//! kind of the numbers in a thread-local while it asks for the list. The built-in codecs take it from there,
-//! and answer with the numbers *packed*: as bytes, little-endian. The stored bytes are the same either way.
+//! A deserializer has no such request, and a codec of the user must see a usual list. So `encoding/narrow/`
+//! leaves the kind of the numbers in a thread-local while it asks for the list. The built-in codecs take it
+//! from there, and answer with the numbers *packed*: as bytes, little-endian. The stored bytes are the same
+//! either way.
 
+pub(super) mod byte_list;
+pub(crate) mod packing;
+
+use std::any::Any;
 use std::cell::Cell;
 use std::fmt;
 
@@ -12,14 +17,20 @@ use erased_serde::Error;
 use serde::de::{DeserializeSeed, Deserializer, Error as _, SeqAccess, Visitor};
 use serde::{Serialize, Serializer};
 
-/// The length from which a list of numbers is *long*, see `shape.rs`. It is a part of the stored format.
+/// The length from which a list of numbers is *long*, see `encoding/shape.rs`. It is a part of the stored
+/// format.
 pub(super) const LONG: usize = 64;
 
 /// A length from elsewhere reserves at most this many bytes.
 const MOST_RESERVED: usize = 16 << 20;
 
+type AnyValue = dyn Any + Send + Sync;
+
+/// Gets a long list of numbers. The serializer then gets a unit in its place.
+type Take<'a> = &'a dyn Fn(Packed<'_>);
+
 thread_local! {
-    /// The kind of the numbers that `narrow/` is asking for, until a codec takes the request.
+    /// The kind of the numbers that `encoding/narrow/` is asking for, until a codec takes the request.
     static WANTED: Cell<Option<Kind>> = const { Cell::new(None) };
     /// The numbers in all long lists that were packed.
     static IN_LONG_LISTS: Cell<usize> = const { Cell::new(0) };
@@ -211,7 +222,7 @@ impl<'de> SeqAccess<'de> for Packed<'_> {
 }
 
 /// Calls `decode`. Returns its result, and how many numbers of long lists it has read packed. The outline of
-/// the value needs that count, see `shape.rs`.
+/// the value needs that count, see `encoding/shape.rs`.
 pub(super) fn counting<T>(decode: impl FnOnce() -> T) -> (T, usize) {
     let before = IN_LONG_LISTS.get();
     let decoded = decode();

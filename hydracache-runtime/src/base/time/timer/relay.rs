@@ -13,7 +13,7 @@ use std::time::Duration;
 use tokio::runtime::{Handle, RuntimeFlavor};
 use tokio::task;
 
-use super::timer::{Alarm, wake_after, wake_all};
+use super::{Alarm, wake_after, wake_all};
 use crate::base::sync::{Arc, PlainMutex};
 
 /// How long due alarms wait for their runtime. It may be blocked, while another thread needs them.
