@@ -217,7 +217,7 @@ fn a_key_that_is_a_number_is_never_written() {
         let (mut some, mut all) = ((0..150).cycle(), 1_000..);
         assert_eq!(allocations(|| call(some.next().unwrap())), 0, "hits, most of them in the store");
         let of_misses = allocations(|| call(all.next().unwrap()));
-        assert_eq!(of_misses / HITS, 3, "the claim, the state of the call, and the entry");
+        assert_eq!(of_misses / HITS, 2, "the claim and the entry");
         assert_eq!(
             allocations(|| function.at(write_key, all.next().unwrap()).invalidate().local().is_ok()),
             0
