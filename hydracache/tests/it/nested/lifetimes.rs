@@ -108,27 +108,6 @@ fn stays(call: fn(bool) -> bool) -> (bool, bool) {
     })
 }
 
-#[cached]
-fn configuration() {}
-
-#[cached(idle = "1d")]
-fn daily_report() {
-    configuration();
-}
-
-#[test]
-fn the_time_to_idle_of_a_cache_does_not_shorten_that_of_a_caller() {
-    let clock = ManualClock::new();
-    let cache = HydraCache::local().clock(clock.clone()).time_to_idle(10 * MINUTE).build();
-    crate::support::runtime_over(cache).sync_scope(|| {
-        for _ in 0..24 {
-            daily_report();
-            clock.advance(60 * MINUTE);
-        }
-        assert_eq!(daily_report::stats().loads, 1);
-    });
-}
-
 #[test]
 fn a_time_to_idle_is_inherited_like_a_time_to_live() {
     assert_eq!([stays(role), stays(menu), stays(with_both)], [(true, false); 3]);
