@@ -27,7 +27,10 @@ pub(super) fn refuse(targets: &TokenStream, signature: &Signature, errors: &mut 
     for expr in assigned.0 {
         let Some(place) = place_of(expr) else { continue };
         let argument = &place[0];
-        let is_read = read.0.iter().any(|other| other.starts_with(&place));
+        // A target that takes a whole argument may ignore most of its fields. One that takes a field uses all
+        // of it.
+        let has_part = |other: &Place| other.len() > 1 && place.starts_with(other);
+        let is_read = read.0.iter().any(|other| other.starts_with(&place) || has_part(other));
         if is_read && changes.has(argument) && !is_borrowed(argument, signature) {
             let place = place.join(".");
             let message = format!(

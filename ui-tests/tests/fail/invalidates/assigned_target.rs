@@ -32,4 +32,16 @@ mod key_of_a_put {
     }
 }
 
+mod part_of_a_field {
+    pub struct Seat {
+        key: (u32, u32),
+    }
+
+    #[hydracache::invalidates(tags = ["seat:{seat.key}"])]
+    pub fn renumber(mut seat: Seat) -> Seat {
+        seat.key.1 = 7;
+        seat
+    }
+}
+
 fn main() {}
