@@ -8,6 +8,10 @@
 //! If you write your own bus, implement `progress`, so that the cache notices when the bus cannot be read.
 //! Also give `publish` a timeout. If it hangs, callers get `NotConfirmed` after 10 s, and the cache calls it
 //! again after 20 s. If a `replay` takes over 10 s, the cache is flushed.
+//!
+//! Each tag is also sent as `db:%*:TAG`, for the queries of any `DbCache`. A write above 5 KiB, or 256 KiB in
+//! a cluster, takes several messages. A bus that wraps the receiver of `RedisBus` can flush once for each
+//! peer at its start.
 
 #[cfg(feature = "redis")]
 pub use hydracache_cluster_clients::RedisBus;

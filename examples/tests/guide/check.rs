@@ -1,4 +1,4 @@
-//! The reports of `hydracache-check` that the manual quotes.
+//! The report of `hydracache-check` that the README quotes.
 
 use super::blocks;
 
@@ -6,9 +6,7 @@ use super::blocks;
 const MISTAKE: &str = include_str!("../../../tests/services/forum/mistakes/column_in_a_read.txt");
 
 #[test]
-fn the_quoted_reports_are_real() {
-    for page in [include_str!("../../../README.md"), include_str!("../../../docs/guide/fix_mode.md")] {
-        let report = blocks(page, "text").pop().unwrap();
-        assert!(MISTAKE.contains(report), "{report}");
-    }
+fn the_quoted_report_is_real() {
+    let report = blocks(include_str!("../../../README.md"), "text").pop().unwrap();
+    assert!(MISTAKE.contains(report), "{report}");
 }

@@ -28,7 +28,8 @@ pub(super) const LOAD: &str = "/hydracache/v1/load";
 pub(super) const CLUSTER: HeaderName = HeaderName::from_static("x-hydracache-cluster");
 
 /// The node that a request is meant for, because its address may have passed to another one. A call of a seed
-/// has none.
+/// has none, and an address counts as a seed for a minute longer. So this does not keep out a node of another
+/// environment at such an address, nor one with the same id, as in a StatefulSet.
 pub(super) const RECIPIENT: HeaderName = HeaderName::from_static("x-hydracache-recipient");
 
 /// The value of [`RECIPIENT`]. It is a hash, because a node id may contain what a header may not.

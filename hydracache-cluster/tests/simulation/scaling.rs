@@ -1,5 +1,8 @@
 //! The traffic of the leader in large clusters. `benches/README.md` has the figures and the command.
 //!
+//! For each invalidation, the leader handles five messages per member. Concurrent invalidations of one node
+//! share them.
+//!
 //! Unlike in `world`, messages keep their order, as on a connection. Computing and disks take no time, so the
 //! figures say what a load demands, not what a machine achieves.
 

@@ -2,6 +2,7 @@
 //!
 //! A tier reports changed markers, but a report can be late or lost. So a copy is used only while a lease
 //! lasts. The tier renews the lease with each proof that all reports up to some moment have arrived.
+//! Each renewal also samples some markers, and an unreported change invalidates all copies.
 
 use std::fmt;
 use std::sync::Weak;

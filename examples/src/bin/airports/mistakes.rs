@@ -216,7 +216,9 @@ async fn each_mode_finds_what_the_documentation_says() {
     let table = page.lines().skip_while(|line| !line.starts_with("| mistake |")).skip(2);
     let rows: Vec<Vec<&str>> =
         table.map_while(|line| Some(line.strip_prefix('|')?.split('|').map(str::trim).collect())).collect();
-    assert!(rows.len() >= 12);
+    let mistakes: Vec<_> =
+        rows.iter().flat_map(|row| row[0].split("; ").map(move |mistake| (mistake, row))).collect();
+    assert!(mistakes.len() >= 12);
     let (airports, database) = loaded().await;
     let pool = database.pool();
     let gates = "CREATE TABLE gates (icao TEXT REFERENCES airports (icao) ON DELETE CASCADE ON UPDATE CASCADE, name TEXT, place INT)";
@@ -225,11 +227,11 @@ async fn each_mode_finds_what_the_documentation_says() {
     let mut unused = sqlx::query_as::<_, Airport>(unused).fetch_all(&pool).await.unwrap().into_iter();
     let mut case =
         || Case { airports: airports.clone(), pool: pool.clone(), airport: unused.next().unwrap() };
-    for row in rows {
-        let [after_write, on_hit] = finds(Audit::test(), row[0], case(), true).await;
-        let [_, in_dry_run] = finds(Audit::dry_run(), row[0], case(), false).await;
-        let [_, in_sample] = finds(Audit::one_in(1), row[0], case(), false).await;
+    for (mistake, row) in mistakes {
+        let [after_write, on_hit] = finds(Audit::test(), mistake, case(), true).await;
+        let [_, in_dry_run] = finds(Audit::dry_run(), mistake, case(), false).await;
+        let [_, in_sample] = finds(Audit::one_in(1), mistake, case(), false).await;
         let documented: Vec<bool> = row[1..5].iter().map(|cell| cell.starts_with("yes")).collect();
-        assert_eq!(documented, [on_hit, after_write, in_dry_run, in_sample], "{}", row[0]);
+        assert_eq!(documented, [on_hit, after_write, in_dry_run, in_sample], "{mistake}");
     }
 }

@@ -196,7 +196,7 @@ impl HydraClusterBuilder {
 }
 
 /// The threads of the connections. In the runtime of the application, a blocking call that waits for the
-/// cluster could keep them from running.
+/// cluster could keep them from running. There is one thread for every four cores.
 fn network_threads() -> std::io::Result<Background> {
     let mut runtime = Builder::new_multi_thread();
     runtime.worker_threads(std::thread::available_parallelism().map_or(1, |cores| cores.get().div_ceil(4)));

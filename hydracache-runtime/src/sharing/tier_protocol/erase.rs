@@ -9,6 +9,8 @@
 //! | a key | its names for each listed type, build and query |
 //! | a function, a prefix or the cache | found by a scan |
 //! | a tag | unknown: there is no index from tags to keys |
+//!
+//! Each further recent build, up to 16, adds one command to the invalidation of a key.
 
 use std::collections::{BTreeSet, HashMap};
 use std::mem;
