@@ -13,8 +13,7 @@ use hydracache::testing::{InMemoryTier, ManualClock};
 use hydracache::writes::CommitList;
 use tokio::sync::Semaphore;
 
-use crate::replicas_on_a_bus::deliver;
-use crate::support::{Down, isolated, isolated_sync, poll_once, runtime_over};
+use crate::support::{Down, deliver, isolated, isolated_sync, poll_once, runtime_over};
 
 /// `row` is what the source has at the moment.
 #[cached(skip(row), tags = ["pier:{id}"])]

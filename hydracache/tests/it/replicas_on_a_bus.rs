@@ -14,6 +14,8 @@ use hydracache::testing::InMemoryTier;
 use hydracache::writes::CommitList;
 use hydracache::{CacheOptions, HydraCache, LocalBuilder, Runtime, cached, invalidates};
 
+use crate::support::deliver;
+
 #[derive(Default)]
 struct Source(AtomicU64);
 
@@ -34,13 +36,6 @@ fn replicas(cache: impl Fn() -> LocalBuilder, settings: [&str; 2]) -> [Runtime; 
 fn on_bus(settings: [&str; 2]) -> ([Runtime; 2], Box<dyn CacheInvalidationReceiver>) {
     let bus = Arc::new(InMemoryInvalidationBus::new(1024));
     (replicas(|| HydraCache::local().shared_invalidation_bus(bus.clone()), settings), bus.subscribe())
-}
-
-/// Waits until `to` has applied all that `from` has published.
-pub(crate) async fn deliver(from: &Runtime, to: &Runtime) {
-    let mut events = to.default_cache().subscribe_tag("fence");
-    from.default_cache().invalidate_tag("fence").await.unwrap();
-    while events.recv().await.unwrap().tag() != Some("fence") {}
 }
 
 /// The messages up to the first fence.

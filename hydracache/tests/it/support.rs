@@ -29,6 +29,13 @@ pub(crate) fn runtime_over(default: HydraCache) -> Runtime {
     Runtime::builder().cache(default).named("side", side.build()).build().unwrap()
 }
 
+/// Waits until `to` has applied all that `from` has published.
+pub(crate) async fn deliver(from: &Runtime, to: &Runtime) {
+    let mut events = to.default_cache().subscribe_tag("fence");
+    from.default_cache().invalidate_tag("fence").await.unwrap();
+    while events.recv().await.unwrap().tag() != Some("fence") {}
+}
+
 /// Runs the spawned tasks until they all wait.
 pub(crate) async fn settle() {
     for _ in 0..20 {
