@@ -96,6 +96,23 @@ fn from_the_other_hydracache() {
     });
 }
 
+#[test]
+fn the_other_hydracache_has_other_paths() {
+    let theirs = {
+        use public_hydracache as hydracache;
+
+        #[rustfmt::skip]
+        use hydracache::{CacheError, TagSet};
+        Ok::<_, CacheError>(TagSet::new().tag("users").into_vec())
+    };
+    let ours = {
+        #[rustfmt::skip]
+        use hydracache::{Error, key::TagSet};
+        Ok::<_, Error>(TagSet::new().tag("users").into_iter().map(|tag| tag.to_string()).collect())
+    };
+    assert_eq!(theirs.ok(), ours.ok());
+}
+
 #[cached(
     name = "users.get", key = "{id}", skip(row), when = id > 0, unless = |name| name.is_empty(),
     crate = ::hydracache
