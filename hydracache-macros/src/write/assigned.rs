@@ -8,11 +8,11 @@ use proc_macro2::TokenStream;
 use quote::quote;
 use syn::ext::IdentExt;
 use syn::visit::{self, Visit};
-use syn::{BinOp, Block, Expr, FnArg, Macro, Member};
+use syn::{BinOp, Block, Expr, Macro, Member};
 
 use super::changes::{Changes, as_written};
 use super::exclusive::is_exclusive;
-use crate::cached::signature::{Signature, bound_names};
+use crate::cached::signature::Signature;
 use crate::diagnostics::Errors;
 use crate::parsing::formats::Arguments;
 
@@ -31,7 +31,7 @@ pub(super) fn refuse(targets: &TokenStream, signature: &Signature, errors: &mut 
         // of it.
         let has_part = |other: &Place| other.len() > 1 && place.starts_with(other);
         let is_read = read.0.iter().any(|other| other.starts_with(&place) || has_part(other));
-        if is_read && changes.has(argument) && !is_borrowed(argument, signature) {
+        if is_read && changes.has(argument) && !is_exclusive(argument, signature) {
             let place = place.join(".");
             let message = format!(
                 "the target is evaluated before the body, so it misses this new value of `{place}`: take \
@@ -41,13 +41,6 @@ pub(super) fn refuse(targets: &TokenStream, signature: &Signature, errors: &mut 
             return errors.on(expr, message);
         }
     }
-}
-
-fn is_borrowed(argument: &str, signature: &Signature) -> bool {
-    signature.item.sig.inputs.iter().filter(|input| is_exclusive(input, signature)).any(|input| match input {
-        FnArg::Receiver(_) => argument == "self",
-        FnArg::Typed(typed) => bound_names(&typed.pat).iter().any(|name| name.unraw() == argument),
-    })
 }
 
 /// A variable and the fields after it, as in `order.customer.id`.

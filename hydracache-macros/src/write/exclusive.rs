@@ -11,7 +11,7 @@ use syn::{FnArg, Ident, Lifetime, Pat, ReceiverKind, Type};
 
 use super::other_self::with_other_self;
 use super::returned_future::lifetimes_of;
-use crate::cached::signature::Signature;
+use crate::cached::signature::{Signature, bound_names};
 use crate::cached::tokens::runtime_at;
 use crate::diagnostics::generated;
 use crate::parsing::types::opaque;
@@ -29,7 +29,7 @@ pub(super) struct Exclusives(Vec<Exclusive>);
 impl Exclusives {
     pub(super) fn of(signature: &Signature) -> Self {
         let body = signature.item.block.to_token_stream();
-        let all = signature.item.sig.inputs.iter().filter_map(|input| Exclusive::of(input, signature));
+        let all = signature.item.sig.inputs.iter().flat_map(|input| Exclusive::all_in(input, signature));
         Self(all.filter(|one| one.is_in(&body)).collect())
     }
 
@@ -56,12 +56,36 @@ impl Exclusives {
     }
 }
 
-/// Whether an argument is or contains a `&mut`.
-pub(super) fn is_exclusive(input: &FnArg, signature: &Signature) -> bool {
-    Exclusive::of(input, signature).is_some()
+/// Whether the argument with this name is or contains a `&mut`.
+pub(super) fn is_exclusive(name: &str, signature: &Signature) -> bool {
+    let mut all = signature.item.sig.inputs.iter().flat_map(|input| Exclusive::all_in(input, signature));
+    all.any(|one| one.name.unraw() == name)
 }
 
 impl Exclusive {
+    fn all_in(input: &FnArg, signature: &Signature) -> Vec<Self> {
+        match input {
+            FnArg::Typed(typed) if !matches!(*typed.pat, Pat::Ident(_)) => {
+                Self::in_pattern(&typed.pat, &typed.ty)
+            }
+            _ => Self::of(input, signature).into_iter().collect(),
+        }
+    }
+
+    /// The names of a pattern that may be bound to a `&mut`. Only a tuple shows the type of each name.
+    fn in_pattern(pattern: &Pat, ty: &Type) -> Vec<Self> {
+        match (pattern, ty) {
+            (Pat::Tuple(names), Type::Tuple(types)) if names.elems.len() == types.elems.len() => names
+                .elems
+                .iter()
+                .zip(&types.elems)
+                .flat_map(|(name, ty)| Self::in_pattern(name, ty))
+                .collect(),
+            _ if exclusive_reference(ty).is_none() => Vec::new(),
+            _ => bound_names(pattern).into_iter().map(|name| Self { name, can_be_lent: false }).collect(),
+        }
+    }
+
     fn of(input: &FnArg, signature: &Signature) -> Option<Self> {
         let (name, (lifetime, is_bare), is_plain) = match input {
             FnArg::Receiver(receiver) => match &receiver.kind {

@@ -135,6 +135,20 @@ fn a_reference_inside_another_type_invalidates_all_that_the_target_could_name() 
 }
 
 #[test]
+fn so_does_one_behind_a_pattern_but_not_its_neighbour() {
+    #[invalidates(squad(player.squad))]
+    fn transfer((player, step): (&mut Player, u64)) {
+        player.squad += step;
+    }
+    #[invalidates(squad(id))]
+    fn visit((player, id): (&mut Player, u64)) {
+        player.squad += id;
+    }
+    assert_eq!(invalidated_by(|player| transfer((player, 1))), [1, 2, 3]);
+    assert_eq!(invalidated_by(|player| visit((player, 3))), [3]);
+}
+
+#[test]
 fn a_target_in_an_owned_argument_stays_exact() {
     #[derive(Default)]
     struct Coach {
