@@ -72,9 +72,12 @@ fn of_struct(fields: &Fields, facade: &Facade) -> (TokenStream, TokenStream) {
     let mark = match each.as_slice() {
         [(_, ty)] => {
             let segment = segment(facade, ty.span());
-            quote!(const MAY_BEGIN_WITH_MARK: bool = <#ty as #segment>::MAY_BEGIN_WITH_MARK;)
+            quote! {
+                const MAY_BEGIN_WITH_MARK: bool = <#ty as #segment>::MAY_BEGIN_WITH_MARK;
+                const HAS_PARTS: bool = <#ty as #segment>::HAS_PARTS;
+            }
         }
-        _ => TokenStream::new(),
+        _ => quote! { const HAS_PARTS: bool = true; },
     };
     if let [(value, ty)] = each.as_slice() {
         let segment = segment(facade, ty.span());

@@ -55,7 +55,7 @@ async fn role(db: &SqlitePool, tenant: i64, user: i64) -> sqlx::Result<Option<St
     sqlx::query_scalar(sql).bind(tenant).bind(user).fetch_optional(db).await
 }
 
-#[cached(skip(db), key = (digest(token), tenant), none = "skip", ttl = "5m")]
+#[cached(skip(db), key = (digest(token), tenant), ttl = "5m")]
 async fn access(db: &SqlitePool, token: &str, tenant: i64) -> sqlx::Result<Option<String>> {
     let Some(session) = session(db, token).await? else { return Ok(None) };
     role(db, tenant, session.user).await
@@ -144,6 +144,8 @@ async fn each_answer_equals_the_uncached_one() -> sqlx::Result<()> {
     compare(&db).await?;
     log_out(&db, "ada-phone").await?;
     compare(&db).await?;
+    log_in(&db, "ada-phone", 10).await?;
+    compare(&db).await?;
     delete_tenant(&db, 2).await?;
     compare(&db).await?;
     log_out_everywhere(&db, 10).await?;
@@ -206,8 +208,13 @@ async fn database() -> sqlx::Result<(SqlitePool, TempDir)> {
         insert into projects values (2, 'Gemini')";
     sqlx::raw_sql(rows).execute(&db).await?;
     for (token, user) in [("ada-phone", 10), ("ada-laptop", 10), ("bob", 20)] {
-        let query = sqlx::query("insert into sessions values ($1, $2, unixepoch() + 3600)");
-        query.bind(digest(token)).bind(user).execute(&db).await?;
+        log_in(&db, token, user).await?;
     }
     Ok((db, directory))
+}
+
+async fn log_in(db: &SqlitePool, token: &str, user: i64) -> sqlx::Result<()> {
+    let query = sqlx::query("insert into sessions values ($1, $2, unixepoch() + 3600)");
+    query.bind(digest(token)).bind(user).execute(db).await?;
+    Ok(())
 }

@@ -7,7 +7,8 @@ use std::any::{Any, TypeId};
 use std::borrow::Cow;
 
 use hydracache_runtime::db_support::{
-    EntryOverrides, Shown, TypeEntities, ValueHook, entities_named_in, entities_of, is_collection, shown,
+    EntryOverrides, Shown, TypeEntities, ValueHook, entities_named_in, entities_of, has_tag_of_row,
+    is_collection, shown,
 };
 use hydracache_runtime::{CacheEntity, CacheValue, Tag, TagSet};
 
@@ -195,7 +196,15 @@ impl QueryTags {
             _ => Vec::new(),
         };
         let needs_own_tags = rows == Rows::One || reach != Reach::AnyRow;
-        Some(TagsOfRows { db: db.clone(), entity, reach, of_absence, needs_own_tags })
+        let trusts_ids = self.only.is_some() && reach != Reach::AnyRow && !self.names_its_row(entity, rows);
+        Some(TagsOfRows { db: db.clone(), entity, reach, of_absence, needs_own_tags, trusts_ids })
+    }
+
+    /// Whether the query returns one row, and says which.
+    fn names_its_row(&self, entity: RowType, rows: Rows) -> bool {
+        let mut declared = self.only.iter().chain([&self.tags]);
+        rows == Rows::One
+            && (self.looks_up(entity.name) || declared.any(|tags| has_tag_of_row(tags, entity.name)))
     }
 }
 
@@ -208,6 +217,8 @@ struct TagsOfRows {
     of_absence: Vec<Tag>,
     /// Any row invalidates an open list, so the list needs no tag for each of its rows.
     needs_own_tags: bool,
+    /// Only the tags of its rows let their writes invalidate the result.
+    trusts_ids: bool,
 }
 
 impl TagsOfRows {
@@ -220,6 +231,11 @@ impl TagsOfRows {
             own.extend(rows.iter().filter_map(|row| tags(row)).flatten());
         }
         if !rows.iter().any(|row| has_id(row)) {
+            // A row that nothing identifies may be any row. Rows of another type have no tags at all.
+            let has_rows = rows.first().is_some_and(|row| tags(row).is_some());
+            if self.trusts_ids && has_rows && !has_tag_of_row(&own, self.entity.name) {
+                own.extend(any_row_of(self.entity.name));
+            }
             own.extend_from_slice(&self.of_absence);
         }
         if self.reach == Reach::Lookup {

@@ -127,6 +127,7 @@ fn placeholder(inside: &str, span: Span, casts: Casts) -> syn::Result<Expr> {
             }
             "remove the cast, or cast to a primitive integer type, as in `{id as i64}`"
         }
+        Some(Expr::Tuple(_)) => "give each part its own placeholder, as in `{tenant}:{id}`",
         _ => {
             "use an argument, a field, or a method without arguments, as in `{id}`, `{user.id}` or `{name.len()}`"
         }

@@ -29,9 +29,9 @@ spellings! {
     /// | kind | example | is on | is invalidated by |
     /// |---|---|---|---|
     /// | `Query` | `db:%*:user:7` | a query, for each of its tags | that tag, from every writer but a `DbCache` |
-    /// | `List` | `db:shop:%list:users` | a query that any user can change; in its `Query` form, also a value with `AnyRow` | any `user:{id}`, and `users` |
+    /// | `List` | `db:shop:%list:users` | a query that any user can change; in its `Query` form, also a value with `AnyRow` | the same as `AnyRow`, and `users` |
     /// | `Members` | `db:%*:%members:users` | a function's single user, or one inside an entity. With `db:%*:users`, it replaces `users`, which a `DbCache` invalidates for each row. In a shared cache, a collection with a `:` stays | `users` from a `DbCache`, if it means all rows |
-    /// | `AnyRow` | `db:%*:%row:user` | a value that any user can change: by its type, or by the tag `users` or `user:*` | any `user:{id}` |
+    /// | `AnyRow` | `db:%*:%row:user` | a value that any user can change: by its type, or by the tag `users` or `user:*` | any `user:{id}`, and the `tags` of the derive |
     /// | `UnknownLists` | `db:%*:%lists:user` | with a second tier, a query that has the `List` tag of users | `user:{id}` from a writer that does not know the collection |
     /// | `Absence` | `db:%*:%absence:user` | a `None` or an empty list without tags; a value tagged `sale:*` without a derive | each tag that a user can have |
     /// | `InnerRow` | `db:%*:%shown:user:7` | no entry: `entity_tags` returns it for a row inside an entity, and the entry gets `user:7` | nothing, so a write with `entity_tags` leaves that row alone |

@@ -76,7 +76,7 @@ fn a_value_has_an_id_and_tags() {
     }
     let options = CacheOptions::new().tags(user(4).cache_tags());
     cache.put("user", user(4), options).fire();
-    for tag in ["tenant:4", "team:a", "entities.user"] {
+    for tag in ["tenant:4", "teams:a", "entities.user"] {
         cache.invalidate_tag(tag).fire();
     }
     assert_eq!(cache.peek("user").unwrap(), Some(user(4)));

@@ -122,12 +122,13 @@ fn assert_tags<T>(call: fn() -> T, ending: &[&str], harmless: &[&str]) {
 #[test]
 fn each_container_shows_its_entities() {
     let (own, others) = (&["member:1", "members", "club:3"], &["member:9000", "club:4"]);
-    assert_tags(|| one(1), &["member:1", "member:0", "members", "club:3"], &["club:4"]);
+    let of_any_row = &["member:1", "member:0", "members", "club:3", "club:4"];
+    assert_tags(|| one(1), of_any_row, &["cart:1"]);
     assert_tags(|| stated(1), own, others);
-    assert_tags(|| by_club(2), &["member:1", "member:9000", "first:2:1"], &["club:4"]);
-    assert_tags(|| many(&[1]), own, &["club:4"]);
-    assert_tags(|| generic(2_u8), own, &["club:4"]);
-    assert_tags(|| outer(true), own, &["club:4"]);
+    assert_tags(|| by_club(2), &["member:1", "member:9000", "first:2:1"], &["first:2:2"]);
+    assert_tags(|| many(&[1]), of_any_row, &["cart:1"]);
+    assert_tags(|| generic(2_u8), of_any_row, &["cart:1"]);
+    assert_tags(|| outer(true), of_any_row, &["cart:1"]);
 }
 
 #[test]
@@ -144,7 +145,7 @@ fn rarer_containers_show_their_entities_too() {
 
 #[test]
 fn a_long_list_hits() {
-    let (own, others) = (&["member:4999", "member:5000", "members"], &["club:4"]);
+    let (own, others) = (&["member:4999", "member:5000", "members", "club:4"], &["cart:1"]);
     assert_tags(|| list(5_000), own, others);
     assert_tags(|| page(5_000), own, others);
     assert_tags(|| outer(false), own, &["other"]);
@@ -158,9 +159,9 @@ fn an_insert_ends_an_outcome_without_entities() {
     assert_tags(|| many(&[7]), own, others);
     assert_tags(survives_error, &["member:99"], &[]);
     assert_tags(|| list(0), own, others);
-    assert_tags(|| stated(7), &["member:7", "members", "member:8"], &["club:3"]);
+    assert_tags(|| stated(7), &["member:7", "members", "member:8", "club:3"], &["cart:1"]);
     assert_tags(with_gap, own, others);
-    assert_tags(by_email, &["members", "member:7"], &["club:3"]);
+    assert_tags(by_email, &["members", "member:7", "club:3"], &["cart:1"]);
     assert_tags(|| any_container(0), &["members"], &["other"]);
     assert_tags(|| page(0), own, others);
 }
@@ -175,9 +176,9 @@ fn no_tag_narrows_a_list() {
     fn in_club() -> Vec<Member> {
         rows(2)
     }
-    assert_tags(|| entitled(0), &["member:7", "statutes"], &["club:4"]);
-    assert_tags(|| entitled(2), &["member:7", "statutes"], &["club:4"]);
-    assert_tags(in_club, &["club:3", "members", "member:7"], &["club:4"]);
+    assert_tags(|| entitled(0), &["member:7", "statutes", "club:4"], &["cart:1"]);
+    assert_tags(|| entitled(2), &["member:7", "statutes", "club:4"], &["cart:1"]);
+    assert_tags(in_club, &["club:3", "members", "member:7", "club:4"], &["cart:1"]);
 }
 
 #[test]
@@ -227,13 +228,14 @@ fn a_row_ends_each_list_without_only() {
         Page { items: rows(2) }
     }
     let (new_row, club) = (&["member:7"], &["club:3"]);
-    assert_tags(|| list(2), new_row, &["club:4"]);
-    assert_tags(|| outer(true), new_row, &["club:4"]);
-    assert_tags(|| (of_collection(2), of_club(2)), new_row, &["club:4"]);
-    assert_tags(|| any_container(0), new_row, club);
-    assert_tags(|| any_container(2), new_row, &["club:4"]);
-    assert_tags(|| of_collection(0), new_row, club);
-    assert_tags(|| (of_club(0), of_club(2), page_of_club()), club, new_row);
+    let (other_rows, cart) = (&["member:7", "club:4"], &["cart:1"]);
+    assert_tags(|| list(2), other_rows, cart);
+    assert_tags(|| outer(true), other_rows, cart);
+    assert_tags(|| (of_collection(2), of_club(2)), other_rows, cart);
+    assert_tags(|| any_container(0), other_rows, cart);
+    assert_tags(|| any_container(2), other_rows, cart);
+    assert_tags(|| of_collection(0), other_rows, cart);
+    assert_tags(|| (of_club(0), of_club(2), page_of_club()), club, other_rows);
     assert_tags(|| badges(1), &["badge%3Agold:7"], &["tenant:2", "member:7"]);
     assert_tags(|| badges(0), &["badge%3Agold:7", "tenant:2"], new_row);
 }

@@ -81,7 +81,20 @@ impl EntrySettings {
     /// The settings for the entry of an absence: those of an error, with the time to live of a `None`.
     pub(crate) fn after_absence(self) -> Self {
         let inherits = if self.inherits == Inherits::Nothing { Inherits::Nothing } else { Inherits::All };
-        Self { ttl: self.absent.ttl(self.ttl), inherits, ..self.after_failure() }
+        let of_none = self.of_none();
+        Self { ttl: of_none.ttl, is_ttl_of_value: of_none.is_ttl_of_value, inherits, ..self.after_failure() }
+    }
+
+    /// The settings for the entry of a `None`.
+    ///
+    /// If that is skipped, a new row need not invalidate anything. So it has a deadline at once, which
+    /// whatever is computed from it inherits.
+    pub(crate) fn of_none(self) -> Self {
+        if self.absent == Absent::Skipped && !self.stores_nothing() {
+            Self { ttl: Some(Duration::ZERO), is_ttl_of_value: true, ..self }
+        } else {
+            Self { ttl: self.absent.ttl(self.ttl), ..self }
+        }
     }
 }
 

@@ -28,7 +28,7 @@ use crate::functions::source_location::source_location;
 use crate::key::tag::entities::Entity;
 use crate::key::tag::{Tag, TagSet};
 use crate::key::{CacheKey, CacheKeyBuilder, EntityId, KeySegment};
-use crate::problem::Problems;
+use crate::problem::{Finding, Problems};
 
 /// A type whose values are cached by an id, such as the rows of a table.
 ///
@@ -212,7 +212,7 @@ pub struct EntityDescriptor {
     /// them.
     pub(super) register: fn(&Self, &mut Vec<Entity>),
     /// The checks at the start.
-    pub(super) check_writes: fn(&Problems, &[String]),
+    pub(super) check_writes: fn(&Problems, &[String]) -> Vec<Finding>,
     /// Takes the position of a function in the registry, and the entry of one of its values.
     pub(super) check_value: fn(usize, &Arc<Entry>),
 }

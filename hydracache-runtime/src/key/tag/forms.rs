@@ -4,6 +4,9 @@
 //! stands for two: itself, which stored records have, and its *plain* form. An entry has both, and an
 //! invalidation bumps both.
 //!
+//! Likewise, `seat:{place}` with a tuple and `seat:{hall}:{number}` mean the same tag. So a tag with such a
+//! value also has a *split* form, with a `:` between the parts.
+//!
 //! A tag that is longer than [`STORED_TAG_BYTES`] is stored as the head of its plain form and a digest.
 
 use std::borrow::Cow;
@@ -11,6 +14,7 @@ use std::iter;
 
 use crate::key::bytes::has_byte;
 use crate::key::digest::{SUFFIX_BYTES, head_of, shorten};
+use crate::key::segment::AFTER_ELEMENT;
 use crate::key::zones::without_zones;
 
 /// The longest tag in a frame or an outbox row.
@@ -43,16 +47,30 @@ fn shortened(tag: &str) -> String {
     }
 }
 
-/// The stored form of a tag, and then its plain form if that differs.
+/// The stored form of a tag, and then its plain and its split form if those differ.
 pub(crate) fn all(tag: &str) -> impl Iterator<Item = Cow<'_, str>> {
     let stored = stored(tag);
     let plain = if has_escapes(&stored) { Some(Cow::Owned(plain(&stored).into_owned())) } else { None };
-    iter::once(stored).chain(plain)
+    iter::once(stored).chain(plain).chain(split(tag).map(Cow::Owned))
+}
+
+/// The split form, as it is stored. `None` if the tag has no value with parts.
+fn split(tag: &str) -> Option<String> {
+    if !has_byte(tag, b'%') {
+        return None;
+    }
+    let tag = without_zones(tag);
+    let plain = plain(&tag);
+    has_parts(&plain).then(|| stored(&plain.replace(AFTER_ELEMENT, ":")).into_owned())
+}
+
+pub(super) fn has_parts(tag: &str) -> bool {
+    tag.contains(AFTER_ELEMENT)
 }
 
 /// Whether an invalidation of one tag reaches the other.
 pub(crate) fn are_same(one: &str, other: &str) -> bool {
-    plain(&stored(one)) == plain(&stored(other))
+    one == other || all(one).any(|form| all(other).any(|theirs| theirs == form))
 }
 
 /// Whether the tag with this stored form may begin with `start`. Of a shortened tag only the head is known,
@@ -95,7 +113,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn a_template_and_format_share_a_form(a in "(%|:|25|3A|2|é|x{40}){0,20}", b in "(%|:|25|5|3A){0,6}") {
+        fn a_template_and_format_share_a_form(a in "(%|:|,|25|3A|2|é|x{40}){0,20}", b in "(%|:|,|25|5|3A){0,6}") {
             let escaped = |value| CacheKeyBuilder::new().segment(value).build_string();
             let (template, formatted) = (format!("t:{}{}", escaped(&a), escaped(&b)), format!("t:{a}{b}"));
             let sent = stored(&formatted);
@@ -110,6 +128,13 @@ mod tests {
     fn a_short_tag_keeps_its_text() {
         assert_eq!(all("page:a%3Ab").collect::<Vec<_>>(), ["page:a%3Ab", "page:a:b"]);
         assert_eq!(all("page:100%").collect::<Vec<_>>(), ["page:100%"]);
+    }
+
+    #[test]
+    fn the_parts_of_a_value_become_segments() {
+        assert_eq!(all("seat:1%,2").collect::<Vec<_>>(), ["seat:1%,2", "seat:1:2"]);
+        assert_eq!(all("seat:a%3Ab%,2").collect::<Vec<_>>(), ["seat:a%3Ab%,2", "seat:a:b%,2", "seat:a:b:2"]);
+        assert!(are_same("seat:1%,2%,3", "seat:1:2%,3") && !are_same("seat:1%,23", "seat:12:3"));
     }
 
     #[test]

@@ -1,6 +1,6 @@
 //! The longest tags that a cache accepts, and how many of them.
 
-use super::forms::has_escapes;
+use super::forms::{has_escapes, has_parts};
 use crate::base::error::{Error, ErrorKind, key_preview};
 use crate::key::is_within;
 use crate::key::reserved::{DB_PREFIX, Reserved, in_db};
@@ -41,13 +41,12 @@ fn check_long(tag: &str) -> Result<(), Error> {
     ))
 }
 
-/// How many of these different stored forms count towards [`MAX_TAGS`]. A tag with escapes counts by its
-/// plain form.
+/// How many of these different stored forms count towards [`MAX_TAGS`]. Each tag counts by its last form.
 pub(crate) fn counted<'a>(forms: impl Iterator<Item = &'a str>) -> usize {
     // A caller can write these prefixes too, so only a limited number of such tags is free.
     let may_be_own = |tag: &&str| tag.starts_with(DB_PREFIX) || Reserved::of(tag).is_some();
-    let (own, given): (Vec<_>, Vec<_>) =
-        forms.filter(|form| !has_escapes(form) && !Reserved::is_internal(form)).partition(may_be_own);
+    let counts = |form: &&str| !has_escapes(form) && !has_parts(form) && !Reserved::is_internal(form);
+    let (own, given): (Vec<_>, Vec<_>) = forms.filter(counts).partition(may_be_own);
     given.len() + own.len().saturating_sub(OWN_TAGS)
 }
 

@@ -101,8 +101,8 @@ async fn each_shown_row_ends_the_value_and_no_other_does() {
     {
         assert!(ends(tag, read), "{tag}");
     }
-    assert!(ends("authors", read) && ends("novels", read));
-    for tag in ["author:7", "novel:2", "agency:1"] {
+    assert!(ends("authors", read) && ends("novels", read) && ends("agency:1", read));
+    for tag in ["author:7", "novel:2", "agency:2"] {
         assert!(!ends(tag, read), "{tag}");
     }
     DbCache::new(cache(), "db").invalidate_entity::<Author>(7).await.unwrap();

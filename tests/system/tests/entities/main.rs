@@ -3,6 +3,7 @@
 
 mod advice;
 mod any_row;
+mod composite_ids;
 mod errors;
 mod five_rules;
 mod inside;
@@ -14,8 +15,11 @@ mod nested;
 mod not_found;
 mod on_tiers;
 mod queries;
+mod rows_without_ids;
 mod search;
 mod several_types;
+mod shared_tags;
+mod skipped_none;
 mod untracked;
 mod written_values;
 

@@ -34,7 +34,7 @@ impl Pair {
     }
 
     /// Runs a call in one process. Afterwards both know of all that it has changed.
-    async fn call<T>(&self, process: usize, call: impl Future<Output = T>) -> T {
+    pub(crate) async fn call<T>(&self, process: usize, call: impl Future<Output = T>) -> T {
         let answer = self.processes[process].scope(call).await;
         self.processes[process].default_cache().drain(MINUTE).await.unwrap();
         self.processes[1 - process].catch_up().await.unwrap();
@@ -51,7 +51,7 @@ impl Pair {
         self.processes[0].scope(until("the lease is renewed", async || leased::peek().is_some())).await;
     }
 
-    fn loads(&self) -> u64 {
+    pub(crate) fn loads(&self) -> u64 {
         self.processes.iter().map(|one| one.default_cache().stats().loads).sum()
     }
 }

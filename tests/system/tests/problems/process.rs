@@ -21,7 +21,9 @@ pub(crate) fn local() -> LocalBuilder {
 
 /// A builder that accepts the planted mistakes.
 pub(crate) fn builder() -> RuntimeBuilder {
-    Runtime::builder().named("pictures", local().standalone()).expect_tag("scores:{id}")
+    let tags = ["scores:{id}", "buyer:{shop}:{id}", "tenant:{tenant}:buyer:{id}"];
+    tags.into_iter()
+        .fold(Runtime::builder().named("pictures", local().standalone()), RuntimeBuilder::expect_tag)
 }
 
 pub(crate) fn built(cache: LocalBuilder) -> Runtime {

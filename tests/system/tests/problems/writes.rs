@@ -44,25 +44,6 @@ pub(crate) async fn misspelled_last_segment(cured: bool) -> Runtime {
     runtime
 }
 
-pub(crate) async fn composite_id(cured: bool) -> Runtime {
-    #[derive(Clone, HydraCacheEntity)]
-    #[hydracache(entity = "seat")]
-    struct Seat(#[hydracache(id)] (u8, u8), u64);
-    #[cached(only = [])]
-    fn best_seat() -> Seat {
-        Seat((1, 2), read())
-    }
-    #[invalidates(tags = ["seat:{hall}:{number}"])]
-    fn planted_reprice(hall: u8, number: u8) {}
-    #[invalidates(tags = ["seat:{hall}:{number}"], for id in [(&hall, &number)] { tags = ["seat:{id}"] })]
-    fn reprice(hall: u8, number: u8) {}
-
-    let runtime = installed(local());
-    let write = if cured { reprice } else { planted_reprice };
-    assert_eq!(is_reached(|| best_seat().1, || write(1, 2)), cured);
-    runtime
-}
-
 /// Two segments after the name of an entity, but the tag of other data.
 fn a_tag_for_a_pair_of_rows_works() -> bool {
     #[derive(Clone, HydraCacheEntity)]
@@ -94,7 +75,9 @@ pub(crate) async fn tenant_before_id(cured: bool) -> Runtime {
     #[invalidates(tags = ["tenant:{tenant}:buyer:{id}"])]
     fn planted_relocate(tenant: u8, id: u64) {}
 
-    let runtime = installed(local());
+    let refusal = Runtime::builder().install().unwrap_err().to_string();
+    assert!(refusal.contains("planted_rename") && refusal.contains("planted_relocate"), "{refusal}");
+    let runtime = Runtime::current();
     let write = if cured { rename } else { planted_rename };
     assert_eq!(is_reached(|| buyer(7).1, || write(1, 7)), cured);
     assert!(is_reached(|| address(1, 8), || planted_relocate(1, 8)));

@@ -97,4 +97,13 @@ mod template_with_a_slip {
     }
 }
 
+mod template_with_a_tuple {
+    use hydracache::cached;
+
+    #[cached(key = "user:{(tenant, id)}")]
+    fn f(tenant: u8, id: u64) -> u64 {
+        id + u64::from(tenant)
+    }
+}
+
 fn main() {}

@@ -1,11 +1,12 @@
-//! Writes such as `seat:{hall}:{number}` or `user:{tenant}:{id}`. The id of a row is one segment of its tag,
-//! so they miss the row.
+//! Writes such as `user:{tenant}:{id}` for an id of one part, or `tenant:{tenant}:user:{id}`. The tag of a
+//! row has only the entity and the id, so they miss the row.
 
 use crate::functions::descriptors::declared_tag::DeclaredTag;
 use crate::functions::descriptors::tag_template::{Overlap, TagTemplate, placeholders};
 use crate::functions::entity::EntityDescriptor;
 use crate::functions::links::Write;
 use crate::functions::submitted;
+use crate::key::definitions::StoredEntity;
 use crate::problem::{Finding, finding};
 
 /// Describes such a write, if it misses a function whose values contain the row. `manual` are the tags of
@@ -25,11 +26,12 @@ pub(super) fn misses_its_row(write: Write, entity: &EntityDescriptor, manual: &[
     let write = write.first_attribute();
     Some(finding!(
         "{write} invalidates `{tag}`, which is not the tag of a `{name}` row, so it misses {missed}",
-        fix = "add {working}"
+        fix = "add `{working}` to the tags of the write. If it changes no such row, add `.expect_tag(\"{tag}\")` \
+               to the runtime builder"
     ))
 }
 
-/// How to invalidate the row that `tag` seems to be meant for. Only the names of its placeholders tell such a
+/// The tag of the row that `tag` seems to be meant for. Only the names of its placeholders tell such a
 /// tag from a deliberate `user:{id}:{section}`.
 fn working_form(tag: DeclaredTag, entity: &EntityDescriptor) -> Option<String> {
     if tag.is_computed {
@@ -44,23 +46,19 @@ fn working_form(tag: DeclaredTag, entity: &EntityDescriptor) -> Option<String> {
     }
     let fixed = tag.template().fixed_text();
     let has_only_values = fixed == format!("{name}{}", ":".repeat(values.len()));
-    let id_type = entity.id_type();
-    if has_only_values && id_type.starts_with('(') && id_type.split(',').count() == values.len() {
-        // `Tag::entity` would work too, but a computed tag hides the write from the other checks.
-        let parts = values.join(", &");
-        return Some(format!("`for id in [(&{parts})] {{ tags = [\"{name}:{{id}}\"] }}` to the attribute"));
-    }
     let is_row_after_prefix = if has_only_values {
         // A `String` id may itself be `acme:7`, which the tag does match.
-        has_tenant || id_type != "String"
+        has_simple_id(name) && (has_tenant || entity.id_type() != "String")
     } else {
         has_tenant && fixed.ends_with(&format!(":{name}:"))
     };
-    if is_row_after_prefix && is_id(last, entity) {
-        Some(format!("`{name}:{{{last}}}` to the tags of the write"))
-    } else {
-        None
-    }
+    (is_row_after_prefix && is_id(last, entity)).then(|| format!("{name}:{{{last}}}"))
+}
+
+/// Whether the id has one part in each type of the entity. Otherwise a tag may name the parts one by one.
+fn has_simple_id(entity: &str) -> bool {
+    let mut types = inventory::iter::<StoredEntity>.into_iter().filter(|one| one.entity == entity);
+    types.all(|one| (one.shape)().has_simple_id)
 }
 
 /// Whether a function without such rows declares the tag, as `may_see` does with `user:{viewer}:{id}`.

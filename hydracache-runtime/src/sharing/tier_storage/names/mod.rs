@@ -446,7 +446,7 @@ fn for_programs_with_type(tag: &str) -> Vec<String> {
     if !implied::by(tag).contains(&any_row.as_str()) {
         all.push(any_row.as_str().to_owned());
     }
-    if entities::lists_of_row(tag).is_empty() {
+    if !entities::knows_lists_of(tag) {
         all.push(entities::unknown_lists_of(name).as_str().to_owned());
     }
     all

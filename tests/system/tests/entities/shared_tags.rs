@@ -1,0 +1,101 @@
+//! A tag of the derive stands for the rows that have it. So its write is a write of rows.
+
+use hydracache::prelude::*;
+use hydracache_db::DbCache;
+use serde::{Deserialize, Serialize};
+
+use crate::on_tiers::on_each_tier;
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, HydraCacheEntity)]
+#[hydracache(entity = "parcel", collection = "parcels", tags = ["parcels_of:{van}", "freight"])]
+struct Parcel {
+    #[hydracache(id)]
+    id: u64,
+    #[hydracache(tenant)]
+    carrier: u64,
+    van: u64,
+}
+
+#[cached(tags = ["parcels"])]
+async fn undelivered() -> u64 {
+    0
+}
+
+#[cached]
+async fn newest() -> Parcel {
+    Parcel { id: 1, carrier: 1, van: 1 }
+}
+
+#[cached(tags = ["parcel:{id}"])]
+async fn parcel(id: u64) -> Parcel {
+    Parcel { id, carrier: 1, van: id }
+}
+
+#[cached(only = ["parcels", "parcels_of:{van}"])]
+async fn load_of(van: u64) -> u64 {
+    0
+}
+
+#[invalidates(tags = ["parcels_of:{van}"])]
+async fn deliver_all(van: u64) {}
+
+async fn fill() {
+    drop((undelivered().await, newest().await, parcel(1).await, load_of(1).await));
+}
+
+fn cached() -> [bool; 4] {
+    let of_any_row = [undelivered::peek().is_some(), newest::peek().is_some()];
+    [of_any_row[0], of_any_row[1], parcel::peek(1).is_some(), load_of::peek(1).is_some()]
+}
+
+#[hydracache::test]
+async fn it_reloads_what_any_row_can_change_and_respects_claims() {
+    fill().await;
+    deliver_all(2).await;
+    assert_eq!(cached(), [false, false, true, true]);
+
+    fill().await;
+    Runtime::current().default_cache().invalidate_tag("freight").await.unwrap();
+    assert_eq!(cached(), [false, false, false, true]);
+}
+
+/// Triggers report the tenant with each write of any table.
+#[hydracache::test]
+async fn another_tenant_reloads_only_what_asks_for_it() {
+    #[cached(tags = ["parcels", "tenant:*"])]
+    fn across_tenants() -> u64 {
+        0
+    }
+
+    fill().await;
+    across_tenants();
+    Runtime::current().default_cache().invalidate_tag("tenant:2").await.unwrap();
+    assert_eq!((cached(), across_tenants::peek()), ([true; 4], None));
+}
+
+#[hydracache::test]
+async fn it_reloads_a_query() {
+    let db = DbCache::new(Runtime::current().default_cache().clone(), "depot");
+    let count = async || {
+        let query = db.cached().key("undelivered").collection_tag("parcels");
+        query.load(|| async { Ok::<_, sqlx::Error>(0) }).await.unwrap();
+        db.cache().stats().loads
+    };
+    assert_eq!((count().await, count().await), (1, 1));
+    deliver_all(2).await;
+    assert_eq!(count().await, 2);
+    db.invalidate_tag("parcels_of:2").await.unwrap();
+    assert_eq!(count().await, 3);
+}
+
+#[tokio::test]
+async fn it_does_so_in_another_process() {
+    on_each_tier(async |pair| {
+        pair.call(0, fill()).await;
+        pair.call(1, deliver_all(2)).await;
+        let before = pair.loads();
+        pair.call(0, fill()).await;
+        assert_eq!(pair.loads() - before, 2);
+    })
+    .await;
+}

@@ -1,0 +1,61 @@
+//! A `None` that is not stored must not live on in what is computed from it.
+
+use std::cell::Cell;
+use std::collections::HashMap;
+
+use hydracache::prelude::*;
+
+#[cached(skip(user), none = "skip", ttl = "5m")]
+fn session(user: &Cell<Option<u64>>) -> Option<u64> {
+    user.get()
+}
+
+#[cached(skip(user), ttl = "5m")]
+fn may_read(user: &Cell<Option<u64>>) -> bool {
+    session(user).is_some()
+}
+
+#[cached(skip(user), ttl = "5m")]
+fn menu(user: &Cell<Option<u64>>) -> bool {
+    may_read(user)
+}
+
+#[cached(skip(user), ttl = "5m", inherit_ttl = false)]
+fn tolerant(user: &Cell<Option<u64>>) -> bool {
+    session(user).is_some()
+}
+
+#[cached(bulk = ids, skip(user), none = "skip", ttl = "5m")]
+fn sessions(user: &Cell<Option<u64>>, ids: &[u64]) -> HashMap<u64, u64> {
+    ids.iter().filter_map(|id| Some((*id, user.get()?))).collect()
+}
+
+#[cached(skip(user), ttl = "5m")]
+fn online(user: &Cell<Option<u64>>) -> usize {
+    sessions(user, &[1]).len()
+}
+
+#[cached(ttl = std::time::Duration::ZERO)]
+fn never_cached() -> Option<u64> {
+    None
+}
+
+#[cached(ttl = "5m")]
+fn of_never_cached() -> bool {
+    never_cached().is_some()
+}
+
+#[hydracache::test]
+async fn a_new_row_shows_at_once_at_any_depth() {
+    let user = Cell::new(None);
+    assert_eq!((may_read(&user), menu(&user), online(&user)), (false, false, 0));
+    user.set(Some(7));
+    assert_eq!((menu(&user), may_read(&user), online(&user)), (true, true, 1));
+    assert_eq!((menu::peek(), online::peek()), (Some(true), Some(1)));
+}
+
+#[hydracache::test]
+async fn a_caller_may_accept_it_and_plain_durations_still_add_up() {
+    assert!(!tolerant(&Cell::new(None)) && !of_never_cached());
+    assert_eq!((tolerant::peek(), of_never_cached::peek()), (Some(false), Some(false)));
+}
