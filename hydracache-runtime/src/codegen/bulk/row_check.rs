@@ -90,14 +90,11 @@ impl<K: BulkArgument, V> RowCheck<K, V> {
     /// The rows of a call that has bypassed the cache.
     pub(super) fn take_rows(&self) -> Option<Vec<(K, V)>> {
         let State::Bypassing { positions, rows } = &mut *self.state.lock() else { return None };
-        if let Some(places) = places_of_rows(positions, self.is_for_one_key, rows.len(), &|at| &rows[at].0) {
-            let mut placed: Vec<_> = places.into_iter().zip(mem::take(rows)).collect();
-            placed.sort_by_key(|(place, _)| *place);
-            return Some(
-                placed.into_iter().filter(|(place, _)| place.is_some()).map(|(_, row)| row).collect(),
-            );
+        let rows = mem::take(rows);
+        match places_of_rows(positions, self.is_for_one_key, rows.len(), &|at| &rows[at].0) {
+            Some(places) => Some(select(rows, sorted_indices(&places))),
+            None => Some(rows),
         }
-        Some(mem::take(rows))
     }
 }
 
@@ -152,6 +149,32 @@ fn places_of_rows<K: BulkArgument>(
         }
     }
     Some(places)
+}
+
+/// The indices of the rows that have a place, sorted by it. Rows with the same place keep their order.
+///
+/// Sorting the rows themselves would compile the sort again for each cached function.
+fn sorted_indices(places: &[Option<usize>]) -> Vec<usize> {
+    let mut indices: Vec<_> = (0..places.len()).filter(|at| places[*at].is_some()).collect();
+    indices.sort_by_key(|at| places[*at]);
+    indices
+}
+
+/// The rows at these indices, in that order.
+///
+/// This is compiled for each cached function, and the loops are much less code than `collect`.
+fn select<T>(rows: Vec<T>, indices: Vec<usize>) -> Vec<T> {
+    let mut slots = Vec::with_capacity(rows.len());
+    for row in rows {
+        slots.push(Some(row));
+    }
+    let mut selected = Vec::with_capacity(indices.len());
+    for at in indices {
+        if let Some(row) = slots[at].take() {
+            selected.push(row);
+        }
+    }
+    selected
 }
 
 fn first_positions<K: BulkArgument>(keys: &[K]) -> HashMap<K, usize> {
