@@ -4,7 +4,7 @@ use std::borrow::Cow;
 
 use hydracache_runtime::{CacheOptions, RefreshOptions};
 
-use super::tags::{QueryTags, Rows};
+use super::tags::{LoadedType, QueryTags, Rows};
 use crate::cache::DbCache;
 
 /// The cache options of a query. They are independent of a cache, so policies can be built before one exists.
@@ -30,10 +30,9 @@ impl QueryOptions {
         self.options = change(std::mem::take(&mut self.options));
     }
 
-    /// The options as the cache expects them for rows of the type `T`, with the tags in the namespace of
-    /// `db`.
-    pub(super) fn options_in<T: 'static>(&self, db: &DbCache, rows: Rows) -> CacheOptions {
-        let tags = self.tags.of_query::<T>(rows);
+    /// The options as the cache expects them for rows of this type, with the tags in the namespace of `db`.
+    pub(super) fn options_in(&self, db: &DbCache, loaded: LoadedType, rows: Rows) -> CacheOptions {
+        let tags = self.tags.of_query(loaded, rows);
         self.options.clone().or_lag(db.lag()).tags(tags.iter().flat_map(|tag| db.entry_tags(tag)))
     }
 }

@@ -13,7 +13,7 @@ use super::db_query::{DbQuery, existing};
 use super::origin::Origin;
 use super::policy::{KeyKind, PreparedQueryPolicy, QueryCachePolicy};
 use super::read::{exists, finish};
-use super::tags::Rows;
+use super::tags::{LoadedType, Rows};
 use crate::boxed::BoxError;
 use crate::cache::DbCache;
 use crate::error::{Context, DbError, DbErrorKind, Result};
@@ -77,7 +77,7 @@ impl DbCache {
         let key_prefix = key.as_str().to_owned();
         PreparedQuery(Arc::new(Prepared {
             view: self.view(policy.query_options.name.as_deref(), policy.entity.as_deref()),
-            options: policy.query_options.options_in::<T>(self, Rows::One),
+            options: policy.query_options.options_in(self, LoadedType::of::<T>(), Rows::One),
             value_hook: policy.query_options.tags.row_hook::<T>(self),
             db: self.clone(),
             policy,

@@ -42,6 +42,20 @@ struct RowType {
     shown: fn(&dyn Any) -> Shown,
 }
 
+/// The type of the rows that a query loads, which need not be an entity. It replaces a type parameter, so
+/// that the code for tags is not compiled again for each type.
+#[derive(Clone, Copy)]
+pub(crate) struct LoadedType {
+    id: TypeId,
+    named_entities: fn() -> &'static TypeEntities,
+}
+
+impl LoadedType {
+    pub(crate) fn of<T: 'static>() -> Self {
+        Self { id: TypeId::of::<T>(), named_entities: entities_named_in::<T> }
+    }
+}
+
 /// Whether a query returns one row or a list.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Rows {
@@ -82,18 +96,18 @@ impl QueryTags {
     }
 
     /// The entity type, if the rows have it. Otherwise the cache cannot see them.
-    fn row_type<T: 'static>(&self) -> Option<RowType> {
-        self.entity.filter(|entity| entity.id == TypeId::of::<T>())
+    fn row_type(&self, loaded: LoadedType) -> Option<RowType> {
+        self.entity.filter(|entity| entity.id == loaded.id)
     }
 
-    fn reach<T: 'static>(&self, rows: Rows) -> Reach {
+    fn reach(&self, loaded: LoadedType, rows: Rows) -> Reach {
         let is_lookup = rows == Rows::One
             && self.lookup.is_some()
             && self.entity.is_none_or(|entity| self.looks_up(entity.name));
         match self.only.as_deref() {
             Some([_, ..]) => Reach::Tags,
             // No tag at all would stand for rows that the cache cannot see.
-            Some([]) if self.row_type::<T>().is_some() => {
+            Some([]) if self.row_type(loaded).is_some() => {
                 if is_lookup {
                     Reach::Tags
                 } else {
@@ -114,8 +128,8 @@ impl QueryTags {
     }
 
     /// The tags that are known before the load.
-    pub(crate) fn of_query<T: 'static>(&self, rows: Rows) -> Vec<Tag> {
-        let reach = self.reach::<T>(rows);
+    pub(crate) fn of_query(&self, loaded: LoadedType, rows: Rows) -> Vec<Tag> {
+        let reach = self.reach(loaded, rows);
         let mut all = [&self.tags[..], &self.collections].concat();
         // The program need not have the entity of a collection, so each tag without an id counts as one.
         all.extend(lists_of(self.tags.iter().filter(|tag| may_be_collection(tag.as_str()))));
@@ -129,14 +143,14 @@ impl QueryTags {
                 all.extend(lists_of(only.iter()));
             }
         }
-        all.append(&mut self.of_type::<T>(reach));
+        all.append(&mut self.of_type(loaded, reach));
         all
     }
 
     /// The tags for the entities that the type of the rows holds or names.
-    fn of_type<T: 'static>(&self, reach: Reach) -> Vec<Tag> {
-        let row_type = self.row_type::<T>();
-        let of_type = row_type.map_or_else(entities_named_in::<T>, |known| (known.entities)());
+    fn of_type(&self, loaded: LoadedType, reach: Reach) -> Vec<Tag> {
+        let row_type = self.row_type(loaded);
+        let of_type = row_type.map_or_else(loaded.named_entities, |known| (known.entities)());
         let TypeEntities { outer, inner, hidden, .. } = of_type;
         let mut names: Vec<&str> = Vec::new();
         match reach {
@@ -161,14 +175,15 @@ impl QueryTags {
 
     /// The entry settings that depend on the loaded row: its tags, and whether it exists.
     pub(crate) fn row_hook<T: CacheValue>(&self, db: &DbCache) -> ValueHook {
-        let of_rows = self.of_rows::<T>(db, Rows::One);
+        let loaded = LoadedType::of::<T>();
+        let of_rows = self.of_rows(db, loaded, Rows::One);
         // Every tag invalidates such an absence, as long as it has no tags.
-        let is_tagging = self.is_found_by_column && self.reach::<T>(Rows::One) != Reach::Tags;
+        let is_tagging = self.is_found_by_column && self.reach(loaded, Rows::One) != Reach::Tags;
         ValueHook::of(move |row: &Option<T>, overrides: &mut EntryOverrides| {
             overrides.none(row.is_none());
             match (&of_rows, row) {
-                (Some(of_rows), Some(row)) => of_rows.add(std::slice::from_ref(row), row, overrides),
-                (Some(of_rows), None) if !is_tagging => of_rows.add::<T>(&[], &(), overrides),
+                (Some(of_rows), Some(row)) => of_rows.add(&[row], row, overrides),
+                (Some(of_rows), None) if !is_tagging => of_rows.add(&[], &(), overrides),
                 _ => {}
             }
         })
@@ -177,18 +192,19 @@ impl QueryTags {
 
     /// The entry settings that depend on a loaded list. `None` if the tags of the query suffice.
     pub(crate) fn list_hook<T: CacheValue>(&self, db: &DbCache) -> Option<ValueHook> {
-        let of_rows = self.of_rows::<T>(db, Rows::List)?;
+        let of_rows = self.of_rows(db, LoadedType::of::<T>(), Rows::List)?;
         if !of_rows.needs_own_tags && (of_rows.entity.entities)().inner.is_empty() {
             return None;
         }
         Some(ValueHook::of(move |list: &Vec<T>, overrides: &mut EntryOverrides| {
-            of_rows.add(list, list, overrides);
+            let rows: Vec<_> = list.iter().map(|row| row as &dyn Any).collect();
+            of_rows.add(&rows, list, overrides);
         }))
     }
 
-    fn of_rows<T: 'static>(&self, db: &DbCache, rows: Rows) -> Option<TagsOfRows> {
+    fn of_rows(&self, db: &DbCache, loaded: LoadedType, rows: Rows) -> Option<TagsOfRows> {
         let entity = self.entity?;
-        let reach = self.reach::<T>(rows);
+        let reach = self.reach(loaded, rows);
         let of_absence = match reach {
             Reach::Absence if !entity.has_collection => any_row_of(entity.name),
             Reach::Absence => lists_of(self.collections.iter()).collect(),
@@ -212,14 +228,14 @@ struct TagsOfRows {
 
 impl TagsOfRows {
     /// `whole` is the row or the list that `rows` are borrowed from.
-    fn add<T: 'static>(&self, rows: &[T], whole: &dyn Any, overrides: &mut EntryOverrides) {
+    fn add(&self, rows: &[&dyn Any], whole: &dyn Any, overrides: &mut EntryOverrides) {
         let RowType { tags, has_id, shown, .. } = self.entity;
         let Shown { tags: inside, open } = shown(whole);
         let mut own = Vec::new();
         if self.needs_own_tags {
-            own.extend(rows.iter().filter_map(|row| tags(row)).flatten());
+            own.extend(rows.iter().copied().filter_map(tags).flatten());
         }
-        if !rows.iter().any(|row| has_id(row)) {
+        if !rows.iter().copied().any(has_id) {
             own.extend_from_slice(&self.of_absence);
         }
         if self.reach == Reach::Lookup {
