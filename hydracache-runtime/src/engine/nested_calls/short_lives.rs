@@ -25,6 +25,10 @@ impl Claim {
 
     #[cold]
     fn count_cut_ttl(&self, spec: &EntrySpec) {
+        // The inner function has refused to store its value, as for a guessed token. No advice would be safe.
+        if spec.dependencies.as_ref().is_some_and(|all| all.has_zero_ttl) {
+            return;
+        }
         let created = self.read_stamp.at;
         let own_end = spec.own_end(created);
         let left = spec.inherited_deadline().since(created);

@@ -40,7 +40,7 @@ async fn load_of(van: u64) -> u64 {
 async fn deliver_all(van: u64) {}
 
 async fn fill() {
-    drop((undelivered().await, newest().await, parcel(1).await, load_of(1).await));
+    _ = (undelivered().await, newest().await, parcel(1).await, load_of(1).await);
 }
 
 fn cached() -> [bool; 4] {

@@ -54,6 +54,14 @@ async fn a_new_row_shows_at_once_at_any_depth() {
     assert_eq!((menu::peek(), online::peek()), (Some(true), Some(1)));
 }
 
+/// The advice of `ttl_cut_short` would let an expired session in.
+#[hydracache::test]
+async fn many_of_them_are_no_problem() {
+    assert!((0..100).all(|_| !may_read(&Cell::new(None))));
+    let problems = Runtime::current().problems();
+    assert!(problems.iter().all(|problem| !problem.contains("may_read")), "{problems:?}");
+}
+
 #[hydracache::test]
 async fn a_caller_may_accept_it_and_plain_durations_still_add_up() {
     assert!(!tolerant(&Cell::new(None)) && !of_never_cached());
