@@ -74,10 +74,13 @@ fn of_struct(fields: &Fields, facade: &Facade) -> (TokenStream, TokenStream) {
             let segment = segment(facade, ty.span());
             quote! {
                 const MAY_BEGIN_WITH_MARK: bool = <#ty as #segment>::MAY_BEGIN_WITH_MARK;
-                const HAS_PARTS: bool = <#ty as #segment>::HAS_PARTS;
+                const PARTS: usize = <#ty as #segment>::PARTS;
             }
         }
-        _ => quote! { const HAS_PARTS: bool = true; },
+        fields => {
+            let parts = fields.len();
+            quote! { const PARTS: usize = #parts; }
+        }
     };
     if let [(value, ty)] = each.as_slice() {
         let segment = segment(facade, ty.span());

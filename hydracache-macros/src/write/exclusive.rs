@@ -81,6 +81,8 @@ impl Exclusive {
                 .zip(&types.elems)
                 .flat_map(|(name, ty)| Self::in_pattern(name, ty))
                 .collect(),
+            // It binds copies, unless a name has `ref`.
+            (Pat::Reference(_), _) if !mentions(&pattern.to_token_stream(), "ref") => Vec::new(),
             _ if exclusive_reference(ty).is_none() => Vec::new(),
             _ => bound_names(pattern).into_iter().map(|name| Self { name, can_be_lent: false }).collect(),
         }

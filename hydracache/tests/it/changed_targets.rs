@@ -144,6 +144,11 @@ fn so_does_one_behind_a_pattern_but_not_its_neighbour() {
     fn visit((player, id): (&mut Player, u64)) {
         player.squad += id;
     }
+    #[invalidates(squad(id))]
+    fn watch(&mut Player { squad: id }: &mut Player) {
+        assert_eq!(id, 1);
+    }
+    assert_eq!(invalidated_by(watch), [1]);
     assert_eq!(invalidated_by(|player| transfer((player, 1))), [1, 2, 3]);
     assert_eq!(invalidated_by(|player| visit((player, 3))), [3]);
 }

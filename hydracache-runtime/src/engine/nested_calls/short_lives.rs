@@ -25,8 +25,8 @@ impl Claim {
 
     #[cold]
     fn count_cut_ttl(&self, spec: &EntrySpec) {
-        // The inner function has refused to store its value, as for a guessed token. No advice would be safe.
-        if spec.dependencies.as_ref().is_some_and(|all| all.has_zero_ttl) {
+        // As for a guessed token. No advice would be safe.
+        if spec.is_made_of_refused_value(self.engine.now()) {
             return;
         }
         let created = self.read_stamp.at;

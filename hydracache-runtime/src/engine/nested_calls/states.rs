@@ -57,6 +57,10 @@ const EXACT_STATES: u64 = 4_096;
 /// exponential time, and a function may poll it.
 const RELOADED_DEPTH: u8 = 1;
 
+fn is_cheap_to_reload(entry: &Entry) -> bool {
+    entry.dependencies().is_none_or(|all| all.depth() <= RELOADED_DEPTH)
+}
+
 /// What limits the states of a recursion.
 #[derive(Clone, Copy)]
 enum Room {
@@ -178,10 +182,18 @@ impl Claim {
         self.keep_state(entry, None);
     }
 
+    /// The same for an entry that is not stored because it is made of a refused value.
+    #[cold]
+    pub(crate) fn keep_refused_for_recursion(&self, entry: &Arc<Entry>) {
+        if !is_cheap_to_reload(entry) {
+            self.keep_state(entry, None);
+        }
+    }
+
     /// The same for an entry that has expired before its load has ended, which is `now`.
     pub(crate) fn keep_expired_for_recursion(&self, entry: &Arc<Entry>, now: Tick) {
         let Some(recursions) = self.recursion() else { return };
-        if entry.dependencies().is_none_or(|all| all.depth() <= RELOADED_DEPTH) {
+        if is_cheap_to_reload(entry) {
             return;
         }
         recursions.outermost_states().longest_load.fetch_max(now.nanos_since(self.read_stamp.at), Relaxed);

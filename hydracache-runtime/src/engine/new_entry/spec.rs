@@ -101,6 +101,13 @@ impl EntrySpec {
         self.life.as_ref().map_or(here, |life| here.min(life.deadline))
     }
 
+    /// Whether its loader has read a value that must not be stored at all, such as a skipped `None`. Then
+    /// this one is not stored either, not even as a stale value.
+    #[inline]
+    pub(crate) fn is_made_of_refused_value(&self, now: Tick) -> bool {
+        self.dependencies.as_ref().is_some_and(|all| all.has_zero_ttl) && self.inherited_deadline() <= now
+    }
+
     /// When an entry that was `created` then expires by its own settings, without jitter.
     pub(crate) fn own_end(&self, created: Tick) -> Tick {
         let end = self.settings.ttl.map_or(Tick::NEVER, |ttl| created.plus(nanos(ttl)));

@@ -61,11 +61,16 @@ fn split(tag: &str) -> Option<String> {
     }
     let tag = without_zones(tag);
     let plain = plain(&tag);
-    has_parts(&plain).then(|| stored(&plain.replace(AFTER_ELEMENT, ":")).into_owned())
+    has_parts(&plain).then(|| stored(&with_split_parts(&plain)).into_owned())
+}
+
+/// A tag with a `:` between the parts of each value.
+pub(super) fn with_split_parts(tag: &str) -> Cow<'_, str> {
+    if has_parts(tag) { Cow::Owned(tag.replace(AFTER_ELEMENT, ":")) } else { Cow::Borrowed(tag) }
 }
 
 pub(super) fn has_parts(tag: &str) -> bool {
-    tag.contains(AFTER_ELEMENT)
+    has_byte(tag, b'%') && tag.contains(AFTER_ELEMENT)
 }
 
 /// Whether an invalidation of one tag reaches the other.

@@ -74,6 +74,25 @@ async fn another_tenant_reloads_only_what_asks_for_it() {
 }
 
 #[hydracache::test]
+async fn a_value_with_too_many_inner_rows_keeps_their_tenant() {
+    #[derive(Clone, HydraCacheEntity)]
+    #[hydracache(entity = "depot")]
+    struct Depot(#[hydracache(id)] u64, Vec<Parcel>);
+    #[cached(only = ["depot:{id}"])]
+    fn depot(id: u64) -> Depot {
+        Depot(id, (0..12_000).map(|id| Parcel { id, carrier: 1, van: id }).collect())
+    }
+
+    for (tag, stays) in
+        [("tenant:2", true), ("tenant:1", false), ("parcels_of:7", false), ("parcel:7", false)]
+    {
+        depot(1);
+        Runtime::current().default_cache().invalidate_tag(tag).await.unwrap();
+        assert_eq!(depot::peek(1).is_some(), stays, "{tag}");
+    }
+}
+
+#[hydracache::test]
 async fn it_reloads_a_query() {
     let db = DbCache::new(Runtime::current().default_cache().clone(), "depot");
     let count = async || {

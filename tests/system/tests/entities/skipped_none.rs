@@ -2,6 +2,7 @@
 
 use std::cell::Cell;
 use std::collections::HashMap;
+use std::sync::Mutex;
 
 use hydracache::prelude::*;
 
@@ -52,6 +53,41 @@ async fn a_new_row_shows_at_once_at_any_depth() {
     user.set(Some(7));
     assert_eq!((menu(&user), may_read(&user), online(&user)), (true, true, 1));
     assert_eq!((menu::peek(), online::peek()), (Some(true), Some(1)));
+}
+
+#[hydracache::test]
+async fn a_stale_window_serves_neither_the_refusal_nor_the_former_answer() {
+    static USER: Mutex<Option<u64>> = Mutex::new(None);
+    #[cached(none = "skip", ttl = "5m")]
+    async fn owner() -> Option<u64> {
+        *USER.lock().unwrap()
+    }
+    #[cached(ttl = "5m", stale_while_revalidate = "1h")]
+    async fn is_owned() -> bool {
+        owner().await.is_some()
+    }
+
+    assert!(!is_owned().await);
+    *USER.lock().unwrap() = Some(7);
+    assert!(is_owned().await);
+    *USER.lock().unwrap() = None;
+    owner::invalidate().await.unwrap();
+    assert!(!is_owned().await && !is_owned().await);
+}
+
+#[hydracache::test(audit = false)]
+async fn a_recursion_takes_no_exponential_time() {
+    #[cached(none = "skip", ttl = "5m")]
+    fn fewest_coins(sum: i32) -> Option<u32> {
+        match sum {
+            ..0 => None,
+            0 => Some(0),
+            _ => [2, 3].into_iter().filter_map(|coin| Some(fewest_coins(sum - coin)? + 1)).min(),
+        }
+    }
+
+    assert_eq!(fewest_coins(40), Some(14));
+    assert!(fewest_coins::stats().loads < 100, "{}", fewest_coins::stats().loads);
 }
 
 /// The advice of `ttl_cut_short` would let an expired session in.

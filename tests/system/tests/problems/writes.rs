@@ -44,6 +44,25 @@ pub(crate) async fn misspelled_last_segment(cured: bool) -> Runtime {
     runtime
 }
 
+pub(crate) async fn tenant_before_composite_id(cured: bool) -> Runtime {
+    #[derive(Clone, HydraCacheEntity)]
+    #[hydracache(entity = "seat")]
+    struct Seat(#[hydracache(id)] (u8, u8), u64);
+    #[cached(only = [])]
+    fn best_seat() -> Seat {
+        Seat((1, 2), read())
+    }
+    #[invalidates(tags = ["seat:{tenant}:{hall}:{id}"])]
+    fn planted_reprice(tenant: u8, hall: u8, id: u8) {}
+    #[invalidates(tags = ["seat:{tenant}:{hall}:{id}", "seat:{hall}:{id}"])]
+    fn reprice(tenant: u8, hall: u8, id: u8) {}
+
+    let runtime = installed(local());
+    let write = if cured { reprice } else { planted_reprice };
+    assert_eq!(is_reached(|| best_seat().1, || write(9, 1, 2)), cured);
+    runtime
+}
+
 /// Two segments after the name of an entity, but the tag of other data.
 fn a_tag_for_a_pair_of_rows_works() -> bool {
     #[derive(Clone, HydraCacheEntity)]
@@ -76,7 +95,8 @@ pub(crate) async fn tenant_before_id(cured: bool) -> Runtime {
     fn planted_relocate(tenant: u8, id: u64) {}
 
     let refusal = Runtime::builder().install().unwrap_err().to_string();
-    assert!(refusal.contains("planted_rename") && refusal.contains("planted_relocate"), "{refusal}");
+    assert!(refusal.contains("planted_rename"), "{refusal}");
+    assert!(!refusal.contains("planted_relocate"), "its tag may be meant only for the address");
     let runtime = Runtime::current();
     let write = if cured { rename } else { planted_rename };
     assert_eq!(is_reached(|| buyer(7).1, || write(1, 7)), cured);

@@ -1,4 +1,4 @@
-//! Writes such as `user:{tenant}:{id}` for an id of one part, or `tenant:{tenant}:user:{id}`. The tag of a
+//! Writes such as `tenant:{tenant}:user:{id}`, or `user:{tenant}:{id}` for an id of one part. The tag of a
 //! row has only the entity and the id, so they miss the row.
 
 use crate::functions::descriptors::declared_tag::DeclaredTag;
@@ -6,16 +6,27 @@ use crate::functions::descriptors::tag_template::{Overlap, TagTemplate, placehol
 use crate::functions::entity::EntityDescriptor;
 use crate::functions::links::Write;
 use crate::functions::submitted;
-use crate::key::definitions::StoredEntity;
+use crate::key::definitions::{Shape, StoredEntity};
 use crate::problem::{Finding, finding};
+
+/// The ids whose text surely has no `:`, which a tag could spell as two segments.
+const PLAIN_IDS: [&str; 13] =
+    ["u8", "u16", "u32", "u64", "u128", "usize", "i8", "i16", "i32", "i64", "i128", "isize", "uuid::Uuid"];
+
+/// A write that seems to be meant for a row, and misses it.
+pub(super) struct Miss {
+    pub(super) finding: Finding,
+    /// The tag cannot be that of the row, and no other data has it.
+    pub(super) is_certain: bool,
+}
 
 /// Describes such a write, if it misses a function whose values contain the row. `manual` are the tags of
 /// code without attributes.
-pub(super) fn misses_its_row(write: Write, entity: &EntityDescriptor, manual: &[String]) -> Option<Finding> {
+pub(super) fn misses_its_row(write: Write, entity: &EntityDescriptor, manual: &[String]) -> Option<Miss> {
     let name = entity.entity();
     let is_expected = |tag: &DeclaredTag| manual.iter().any(|text| TagTemplate::new(text) == tag.template());
     let mut unexpected = write.tags().filter(|tag| !is_expected(tag));
-    let (tag, working) = unexpected.find_map(|tag| Some((tag.written, working_form(tag, entity)?)))?;
+    let (tag, working) = unexpected.find_map(|tag| Some((tag, working_form(tag, entity)?)))?;
     let missed = submitted::functions().iter().find(|site| {
         let carried = site.carried_tags();
         site.contains_rows_of(name)
@@ -23,16 +34,19 @@ pub(super) fn misses_its_row(write: Write, entity: &EntityDescriptor, manual: &[
             && !write.may_target(site)
             && write.tags().all(|tag| tag.invalidates(&carried) <= Overlap::IfValueHasColon)
     })?;
-    let write = write.first_attribute();
-    Some(finding!(
+    let has_plain_id = shapes(name).all(|shape| PLAIN_IDS.contains(&shape.id_type));
+    let is_certain = has_plain_id && !is_tag_of_other_data(tag, name);
+    let (write, tag) = (write.first_attribute(), tag.written);
+    let finding = finding!(
         "{write} invalidates `{tag}`, which is not the tag of a `{name}` row, so it misses {missed}",
-        fix = "add `{working}` to the tags of the write. If it changes no such row, add `.expect_tag(\"{tag}\")` \
-               to the runtime builder"
-    ))
+        fix = "add `{working}` to the tags of the write. If the write is right as it is, add \
+               `.expect_tag(\"{tag}\")` to the runtime builder"
+    );
+    Some(Miss { finding, is_certain })
 }
 
-/// The tag of the row that `tag` seems to be meant for. Only the names of its placeholders tell such a
-/// tag from a deliberate `user:{id}:{section}`.
+/// The tag of the row that `tag` seems to be meant for. Only the names of its placeholders tell such a tag
+/// from a deliberate `user:{id}:{section}`.
 fn working_form(tag: DeclaredTag, entity: &EntityDescriptor) -> Option<String> {
     if tag.is_computed {
         return None;
@@ -41,24 +55,28 @@ fn working_form(tag: DeclaredTag, entity: &EntityDescriptor) -> Option<String> {
     let values: Vec<_> = placeholders(tag.written).collect();
     let [first, .., last] = values[..] else { return None };
     let has_tenant = first.contains(entity.tenant_field().unwrap_or("tenant"));
-    if is_id(first, entity) || (!has_tenant && is_tag_of_other_data(tag, name)) {
+    if is_id(first, entity) || !is_id(last, entity) || (!has_tenant && is_tag_of_other_data(tag, name)) {
         return None;
     }
+    let parts = shapes(name).map(|shape| shape.id_parts).max().filter(|parts| *parts > 0)?;
     let fixed = tag.template().fixed_text();
     let has_only_values = fixed == format!("{name}{}", ":".repeat(values.len()));
     let is_row_after_prefix = if has_only_values {
         // A `String` id may itself be `acme:7`, which the tag does match.
-        has_simple_id(name) && (has_tenant || entity.id_type() != "String")
+        values.len() > parts && (has_tenant || entity.id_type() != "String")
     } else {
         has_tenant && fixed.ends_with(&format!(":{name}:"))
     };
-    (is_row_after_prefix && is_id(last, entity)).then(|| format!("{name}:{{{last}}}"))
+    let of_id = &values[values.len().saturating_sub(parts)..];
+    is_row_after_prefix.then(|| format!("{name}:{{{}}}", of_id.join("}:{")))
 }
 
-/// Whether the id has one part in each type of the entity. Otherwise a tag may name the parts one by one.
-fn has_simple_id(entity: &str) -> bool {
-    let mut types = inventory::iter::<StoredEntity>.into_iter().filter(|one| one.entity == entity);
-    types.all(|one| (one.shape)().has_simple_id)
+/// The shapes of all types of the entity.
+fn shapes(entity: &str) -> impl Iterator<Item = Shape> {
+    inventory::iter::<StoredEntity>
+        .into_iter()
+        .filter(move |one| one.entity == entity)
+        .map(|one| (one.shape)())
 }
 
 /// Whether a function without such rows declares the tag, as `may_see` does with `user:{viewer}:{id}`.
