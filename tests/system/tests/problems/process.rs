@@ -21,7 +21,7 @@ pub(crate) fn local() -> LocalBuilder {
 
 /// A builder that accepts the planted mistakes.
 pub(crate) fn builder() -> RuntimeBuilder {
-    let tags = ["scores:{id}", "buyer:{shop}:{id}"];
+    let tags = ["scores:{id}", "seller:{shop}:{id}"];
     tags.into_iter()
         .fold(Runtime::builder().named("pictures", local().standalone()), RuntimeBuilder::expect_tag)
 }

@@ -83,9 +83,16 @@ fn a_tag_for_a_pair_of_rows_works() -> bool {
 }
 
 pub(crate) async fn tenant_before_id(cured: bool) -> Runtime {
-    #[invalidates(tags = ["buyer:{shop}:{id}"])]
+    #[derive(Clone, HydraCacheEntity)]
+    #[hydracache(entity = "seller")]
+    struct Seller(#[hydracache(id)] u64, u64);
+    #[cached(tags = ["seller:{id}"])]
+    fn seller(id: u64) -> Seller {
+        Seller(id, read())
+    }
+    #[invalidates(tags = ["seller:{shop}:{id}"])]
     fn planted_rename(shop: u8, id: u64) {}
-    #[invalidates(tags = ["buyer:{shop}:{id}", "buyer:{id}"])]
+    #[invalidates(tags = ["seller:{shop}:{id}", "seller:{id}"])]
     fn rename(shop: u8, id: u64) {}
     #[cached(tags = ["tenant:{tenant}:buyer:{id}"])]
     fn address(tenant: u8, id: u64) -> u64 {
@@ -99,7 +106,7 @@ pub(crate) async fn tenant_before_id(cured: bool) -> Runtime {
     assert!(!refusal.contains("planted_relocate"), "its tag may be meant only for the address");
     let runtime = Runtime::current();
     let write = if cured { rename } else { planted_rename };
-    assert_eq!(is_reached(|| buyer(7).1, || write(1, 7)), cured);
+    assert_eq!(is_reached(|| seller(7).1, || write(1, 7)), cured);
     assert!(is_reached(|| address(1, 8), || planted_relocate(1, 8)));
     assert!(!is_reached(|| buyer(8).1, || planted_relocate(1, 8)));
     assert!(runtime.problems().concat().contains("planted_relocate"));

@@ -5,8 +5,8 @@ use crate::functions::descriptors::declared_tag::DeclaredTag;
 use crate::functions::descriptors::tag_template::{Overlap, TagTemplate, placeholders};
 use crate::functions::entity::EntityDescriptor;
 use crate::functions::links::Write;
+use crate::functions::links::reads::{parts_of_id, shapes_of};
 use crate::functions::submitted;
-use crate::key::definitions::{Shape, StoredEntity};
 use crate::problem::{Finding, finding};
 
 /// The ids whose text surely has no `:`, which a tag could spell as two segments.
@@ -34,7 +34,7 @@ pub(super) fn misses_its_row(write: Write, entity: &EntityDescriptor, manual: &[
             && !write.may_target(site)
             && write.tags().all(|tag| tag.invalidates(&carried) <= Overlap::IfValueHasColon)
     })?;
-    let has_plain_id = shapes(name).all(|shape| PLAIN_IDS.contains(&shape.id_type));
+    let has_plain_id = shapes_of(name).all(|shape| PLAIN_IDS.contains(&shape.id_type));
     let is_certain = has_plain_id && !is_tag_of_other_data(tag, name);
     let (write, tag) = (write.first_attribute(), tag.written);
     let finding = finding!(
@@ -58,7 +58,7 @@ fn working_form(tag: DeclaredTag, entity: &EntityDescriptor) -> Option<String> {
     if is_id(first, entity) || !is_id(last, entity) || (!has_tenant && is_tag_of_other_data(tag, name)) {
         return None;
     }
-    let parts = shapes(name).map(|shape| shape.id_parts).max().filter(|parts| *parts > 0)?;
+    let parts = parts_of_id(name)?;
     let fixed = tag.template().fixed_text();
     let has_only_values = fixed == format!("{name}{}", ":".repeat(values.len()));
     let is_row_after_prefix = if has_only_values {
@@ -69,14 +69,6 @@ fn working_form(tag: DeclaredTag, entity: &EntityDescriptor) -> Option<String> {
     };
     let of_id = &values[values.len().saturating_sub(parts)..];
     is_row_after_prefix.then(|| format!("{name}:{{{}}}", of_id.join("}:{")))
-}
-
-/// The shapes of all types of the entity.
-fn shapes(entity: &str) -> impl Iterator<Item = Shape> {
-    inventory::iter::<StoredEntity>
-        .into_iter()
-        .filter(move |one| one.entity == entity)
-        .map(|one| (one.shape)())
 }
 
 /// Whether a function without such rows declares the tag, as `may_see` does with `user:{viewer}:{id}`.

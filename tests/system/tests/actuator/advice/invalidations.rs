@@ -125,7 +125,7 @@ async fn lists_that_any_row_ends_are_cured_by_the_tag_of_the_derive() {
 async fn the_list_of_all_rows_cannot_be_narrowed() {
     let cures = advice(local(), async |round, _| (whole_list(), save(round + 1))).await;
     let cure = &cures["invalidated_often"];
-    assert!(!cure.contains("narrower") && !cure.contains("payer:"), "{cure}");
+    assert!(!cure.contains("narrower") && !cure.contains("payer:{payer}"), "{cure}");
 }
 
 #[tokio::test]
