@@ -36,6 +36,7 @@ struct Flush {
 enum Cause {
     Truncate,
     RowLimit,
+    IdType,
     ColumnType {
         function: String,
     },
@@ -101,6 +102,7 @@ impl Flush {
         let cause = match cause {
             "truncate" => Cause::Truncate,
             "row_limit" => Cause::RowLimit,
+            "id_type" => Cause::IdType,
             "column_type" => Cause::ColumnType { function },
             sqlstate => Cause::Error { function, sqlstate: sqlstate.to_owned() },
         };
@@ -124,6 +126,7 @@ impl Cause {
         match self {
             Self::Truncate => "because of `truncate`".to_owned(),
             Self::RowLimit => "because statements exceeded the `row_limit`".to_owned(),
+            Self::IdType => "because they cannot know how Rust writes its id, such as an enum".to_owned(),
             Self::ColumnType { .. } => "because a column in a tag now has an unsupported type".to_owned(),
             Self::Error { sqlstate, .. } => format!("because they fail with SQLSTATE {sqlstate}"),
             Self::Unknown => "because of `truncate`, the `row_limit` or a changed column".to_owned(),
@@ -136,6 +139,9 @@ impl Cause {
             Self::RowLimit => {
                 "change fewer rows per statement, raise `row_limit`, or move unrelated functions to another cache".to_owned()
             }
+            Self::IdType => "give the entity `id = String`, pass it the text of the database, and install the triggers \
+                             again; keep dates between the years 1 and 9999"
+                .to_owned(),
             Self::ColumnType { function } | Self::Error { function, .. } => format!(
                 "if a column was renamed, dropped or changed, run `drop function {function} cascade`, and install \
                  the triggers with the current columns"

@@ -7,6 +7,7 @@ mod delivery;
 mod failed_writes;
 mod flushes;
 mod history;
+mod id_types;
 mod ignored_columns;
 mod installation;
 mod lost_login;
