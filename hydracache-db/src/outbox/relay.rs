@@ -38,8 +38,8 @@ const RELAY: &str = "relay";
 /// before that, the next relay publishes them again. Publishing twice does no harm, and neither do several
 /// relays for one bus. But one outbox can only feed one bus: a published row is published for all relays.
 ///
-/// If row-level security hides the rows, the relay reports the `hidden_outbox` problem. It publishes them
-/// once a policy lets it read them.
+/// If row-level security may hide rows, each run invalidates everything, and the relay reports the
+/// `hidden_outbox` problem. It publishes the rows once a policy lets it read them all.
 #[derive(Debug)]
 #[must_use = "a relay does nothing until it runs"]
 pub struct OutboxRelay<DB: OutboxDatabase> {
@@ -58,8 +58,8 @@ pub struct Relayed {
     /// The number of rows that this version does not know, or that concern no cache of the relay. For a row
     /// of an unknown kind, everything is invalidated.
     pub unknown: u64,
-    /// How often everything was invalidated because rows were deleted before they were published, or because
-    /// the database had moved to another server or into an earlier state.
+    /// How often everything was invalidated because rows were hidden, or deleted before they were published,
+    /// or because the database had moved to another server or into an earlier state.
     pub skipped: u64,
     /// The number of published rows that were deleted because of their age.
     pub trimmed: u64,
@@ -124,6 +124,9 @@ impl<DB: OutboxDatabase> OutboxRelay<DB> {
                 }
                 Found::Hidden(hidden) => {
                     hidden.report(RELAY, self.targets.caches());
+                    // Only a flush tells the other processes, and any run may have missed a row.
+                    relayed.skipped += 1;
+                    confirmed(self.targets.publish_flush()).await?;
                     break;
                 }
                 Found::Skipped(_) => {

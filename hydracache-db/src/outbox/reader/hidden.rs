@@ -1,25 +1,129 @@
-//! An outbox that looks empty, because row-level security hides its rows.
+//! An outbox whose rows row-level security hides, or may hide.
 
+use ::sqlx::Pool;
 use hydracache_runtime::HydraCache;
 use hydracache_runtime::bus_support::Finding;
 use hydracache_runtime::db_support::{ProblemKind, problems_of, report};
 
 use crate::error::{Context, DbError, DbErrorKind};
+use crate::outbox::OutboxDatabase;
+use crate::outbox::statement::Statement;
 
-/// No policy lets a role read the outbox.
+/// The policies for the reads of the current role, and whether each passes all rows.
+///
+/// A condition without a column has one result for all rows, and `query_to_xml` evaluates it. That returns a
+/// text only if the query has a row, and needs no libxml for a row without columns.
+const POLICIES: &str = "
+    select
+        polname,
+        polpermissive,
+        case
+            when pg_get_expr(polqual, polrelid) = 'true' then true
+            when strpos(polqual::text, '{VAR ') > 0 then false
+            else query_to_xml('select where ' || pg_get_expr(polqual, polrelid), true, true, '')::text <> ''
+        end as passes_all
+    from pg_policy
+    where polrelid = 'hydracache_outbox'::regclass
+        and polcmd in ('r', '*')
+        and polqual is not null
+        and exists (select from unnest(polroles) grantee where grantee = 0 or pg_has_role(grantee, 'usage'))";
+
+/// The SQL for [`State::restricted_role`](super::page::State::restricted_role).
+///
+/// The statement that reads the rows also finds out whether they are hidden, so a reader never moves past
+/// rows that it could not see.
+pub(super) fn restricted_role(reads_policies: bool) -> String {
+    let may_hide_rows = if reads_policies {
+        format!(
+            "not (
+                select coalesce(bool_or(polpermissive and passes_all) and bool_and(polpermissive or passes_all), false)
+                from ({POLICIES}) policies)"
+        )
+    } else {
+        "true".to_owned()
+    };
+    format!(
+        "case when row_security_active('hydracache_outbox'::regclass::oid) and {may_hide_rows} \
+         then quote_ident(current_user) end"
+    )
+}
+
+/// Whether the role may look at the policies.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Policies {
+    Readable,
+    /// A statement that mentions them would fail.
+    Unreadable,
+}
+
+impl Policies {
+    pub(super) async fn of<DB: OutboxDatabase>(pool: &Pool<DB>) -> ::sqlx::Result<Self> {
+        let sql = "select has_table_privilege('pg_policy', 'select')::text, null::text";
+        let (answer, _) = DB::fetch_texts(pool, Statement::new(sql, [])).await?;
+        Ok(if answer == "true" { Self::Readable } else { Self::Unreadable })
+    }
+}
+
+/// A role cannot be sure that it reads all rows of the outbox. All names are quoted for SQL.
 #[derive(Debug, Clone)]
 pub(in crate::outbox) struct HiddenRows {
-    /// Quoted for SQL.
-    pub(super) role: String,
+    role: String,
+    cause: Cause,
+}
+
+#[derive(Debug, Clone)]
+enum Cause {
+    /// No permissive policy passes all rows.
+    NoPolicy {
+        free_name: String,
+    },
+    Restricted {
+        policy: String,
+    },
+    UnreadablePolicies,
 }
 
 impl HiddenRows {
+    /// Finds out why the rows may be hidden from this role.
+    pub(super) async fn explain<DB: OutboxDatabase>(pool: &Pool<DB>, role: String) -> ::sqlx::Result<Self> {
+        if Policies::of(pool).await? == Policies::Unreadable {
+            return Ok(Self { role, cause: Cause::UnreadablePolicies });
+        }
+        // A policy that is named after its role does not collide with that of another reader. But the policy
+        // that filters the rows may have that name.
+        let sql = format!(
+            "select
+                quote_ident(case
+                    when exists (select from pg_policy where polrelid = 'hydracache_outbox'::regclass and polname = current_user)
+                    then current_user || '_all_rows'
+                    else current_user::text end),
+                (select quote_ident(min(polname::text)) from ({POLICIES}) policies where not polpermissive and not passes_all)"
+        );
+        let cause = match DB::fetch_texts(pool, Statement::new(sql, [])).await? {
+            (_, Some(policy)) => Cause::Restricted { policy },
+            (free_name, None) => Cause::NoPolicy { free_name },
+        };
+        Ok(Self { role, cause })
+    }
+
     pub(in crate::outbox) fn finding(&self) -> Finding {
         let role = &self.role;
+        let fix = match &self.cause {
+            Cause::NoPolicy { free_name } => {
+                format!("run `create policy {free_name} on hydracache_outbox to {role} using (true)`")
+            }
+            Cause::Restricted { policy } => format!(
+                "limit the restrictive policy to other roles, or run `drop policy {policy} on hydracache_outbox`"
+            ),
+            Cause::UnreadablePolicies => {
+                format!("let it check the policies: run `grant select on pg_policy to {role}`")
+            }
+        };
         Finding::new(
-            format_args!("row-level security hides the rows of `hydracache_outbox` from the role `{role}`"),
-            // A policy that is named after its role does not collide with that of another reader.
-            format_args!("run `create policy {role} on hydracache_outbox to {role} using (true)`"),
+            format_args!(
+                "row-level security hides rows of `hydracache_outbox` from the role `{role}`, or may do so"
+            ),
+            format_args!("{fix}"),
         )
     }
 

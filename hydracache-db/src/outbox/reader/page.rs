@@ -36,7 +36,7 @@ pub(super) struct State {
     /// When the row [`Cursor::last`] was written. `None` if the row does not exist.
     pub(super) last_written: Option<String>,
     /// The role of the reader, if row-level security applies to it. With [`Cursor::reads_policies`], only if
-    /// no policy lets it read the rows.
+    /// the policies may hide a row.
     pub(super) restricted_role: Option<String>,
 }
 

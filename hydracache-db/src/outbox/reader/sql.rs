@@ -3,6 +3,7 @@
 //! It returns the state of the outbox in each row, and one row without content if there is nothing to read.
 //! So most passes need a single statement, and everything in it belongs to one moment.
 
+use super::hidden::restricted_role;
 use super::page::Cursor;
 use crate::outbox::Dialect;
 use crate::outbox::statement::Statement;
@@ -74,27 +75,6 @@ fn postgres(cursor: &Cursor<'_>, server: bool) -> Statement {
     let [last, after] = [last, after].map(|(position, id)| [position.into(), id.into()]);
     let values = [from.into(), to.into()].into_iter().chain(last).chain(after).chain([limit().into()]);
     Statement::new(sql, values.collect::<Vec<_>>())
-}
-
-/// The statement that reads the rows also finds out whether they are hidden, so a reader never moves past
-/// rows that it could not see. A policy with a condition is assumed to show them, and so are policies that
-/// the role may not look up.
-fn restricted_role(reads_policies: bool) -> String {
-    let condition = if reads_policies {
-        "not exists (
-            select from pg_policy, unnest(polroles) grantee
-            where polrelid = 'hydracache_outbox'::regclass
-                and polpermissive
-                and polcmd in ('r', '*')
-                and pg_get_expr(polqual, polrelid) <> 'false'
-                and (grantee = 0 or pg_has_role(grantee, 'usage')))"
-    } else {
-        "has_table_privilege('pg_policy', 'select')"
-    };
-    format!(
-        "case when row_security_active('hydracache_outbox'::regclass::oid) and {condition} \
-         then quote_ident(current_user) end"
-    )
 }
 
 /// The limit is inside the join. Outside of it, the server would read and sort all unread rows for each page.

@@ -65,6 +65,10 @@ async fn a_follower_starts_only_if_it_can_see_the_rows() {
         ("to pg_signal_backend using (true)", true),
         ("for select to pg_monitor using (true)", false),
         ("using (current_user like 'App%')", false),
+        ("using ((select current_user) like 'App%')", false),
+        ("using (current_user = 'other')", true),
+        ("using (current_setting('app.admin', true)::boolean)", true),
+        ("using (name like 'user:2%')", true),
     ] {
         database.run(&format!("create policy one on hydracache_outbox {policy}")).await;
         let error = database.error_at_start().await;
@@ -114,11 +118,63 @@ async fn a_relay_reports_it_and_publishes_the_rows_later() {
     database.run(&format!("{SECURE}; {UPDATE}")).await;
     let relay = OutboxRelay::new(database.app.clone()).publish_for_cache(runtime.default_cache());
     assert_eq!(relay.run_once().await.unwrap().published, 0);
+    assert_eq!(cached_users(&runtime).await, [false; 2], "it knows that it misses rows");
 
+    cache_users(&runtime).await;
     database.run(advised_sql(&problem(&runtime, HIDDEN).unwrap())).await;
     assert_eq!(relay.run_once().await.unwrap().published, 1);
     assert_eq!(cached_users(&runtime).await, [false, true]);
     assert_eq!(problem(&runtime, HIDDEN), None);
+}
+
+#[tokio::test]
+async fn a_policy_that_may_filter_the_rows_counts_as_hiding_them() {
+    let all = "create policy everything on hydracache_outbox using (true)";
+    let restrictive = "create policy \"Only 2\" on hydracache_outbox as restrictive";
+    for policies in [
+        "create policy APP on hydracache_outbox using (name like 'user:2%')".to_owned(),
+        format!("{all}; {restrictive} using (name like 'user:2%')"),
+        format!("{all}; {restrictive} for select using (current_user = 'other')"),
+        format!("{all}; revoke select on pg_policy from public"),
+    ] {
+        let Some(database) = Database::new().await else { return };
+        let [followed, relayed] = [(); 2].map(|()| runtime_of(HydraCache::local()));
+        let follower = OutboxFollower::new(database.app.clone()).max_lag(Duration::from_secs(600));
+        let follower = follower.apply_to_cache(followed.default_cache()).start().await.unwrap();
+        let relay = OutboxRelay::new(database.app.clone()).publish_for_cache(relayed.default_cache());
+        cache_users(&followed).await;
+        cache_users(&relayed).await;
+        database.run(&format!("{SECURE}; {policies}; {UPDATE}")).await;
+        let caught_up = follower.caught_up().await;
+        relay.run_once().await.unwrap();
+        assert_eq!(cached_users(&followed).await, [false; 2], "{policies}");
+        assert_eq!(cached_users(&relayed).await, [false; 2], "{policies}");
+
+        let error = caught_up.unwrap_err().to_string();
+        assert_eq!(database.error_at_start().await.unwrap(), error);
+        run(&database.owner, advised_sql(&error)).await;
+        follower.caught_up().await.unwrap();
+        assert_eq!(cached_users(&followed).await, [false, true], "{policies}");
+        assert_eq!(relay.run_once().await.unwrap().published, 1);
+    }
+}
+
+#[tokio::test]
+async fn a_restrictive_policy_that_hides_nothing_is_accepted() {
+    let Some(database) = Database::new().await else { return };
+    database.run(&format!("{SECURE}; create policy everything on hydracache_outbox using (true)")).await;
+    for (nth, policy) in [
+        "to pg_signal_backend using (false)",
+        "for delete using (false)",
+        "with check (name <> '')",
+        "using (current_user like 'App%') with check (name <> '')",
+    ]
+    .into_iter()
+    .enumerate()
+    {
+        database.run(&format!("create policy p{nth} on hydracache_outbox as restrictive {policy}")).await;
+        assert_eq!(database.error_at_start().await, None, "{policy}");
+    }
 }
 
 #[tokio::test]
