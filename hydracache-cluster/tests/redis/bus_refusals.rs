@@ -14,31 +14,19 @@ use crate::proxy::Proxy;
 use crate::server::{Server, calls, on_both_servers, rejected_calls};
 use crate::turn;
 
+const READS: &str = "+@read +@connection +info";
+
 #[test]
 fn after_a_failed_snapshot_max_lag_applies_until_writes_work_again() {
     on_both_servers(|| {
         let Some(server) = Server::start() else { return };
-        let writer = replica(&server.url());
-        let reader = patient(bus(&server.url()).max_lag(Duration::from_secs(2))).build();
-        let monitor = Monitor::of(&reader);
-        run(async {
-            settle(&writer, &reader).await;
-            fs::create_dir(server.folder.path().join("dump.rdb")).unwrap();
-            server.set("save", "3600 1");
-            server.command(&["BGSAVE"]);
-            server.until(&["DEL", "other"], "MISCONF");
-            for _ in 0..2 {
-                store(&reader, "row").await;
-                writer.invalidate_key("row").await.unwrap_err();
-                until("the stale value is gone", async || !reader.contains_key("row").await).await;
-            }
-            monitor.until_health_says(&["Degraded", "accepts no invalidations", "MISCONF"]).await;
-            assert_eq!(monitor.metric("hydracache_bus_readable"), 0);
-
-            server.set("save", "");
-            monitor.until_health_says(&["Serving"]).await;
-            settle(&writer, &reader).await;
-        });
+        let url = server.url();
+        run(assert_max_lag_applies(
+            [&url, &url],
+            || fail_snapshot(&server),
+            "MISCONF",
+            || server.set("save", ""),
+        ));
     });
 }
 
@@ -64,12 +52,106 @@ fn refused_or_paused_writes_are_reported_but_do_not_make_catch_up_flush() {
 fn a_reader_without_the_right_to_write_asks_once_and_stays_healthy() {
     let _turn = turn();
     let Some(server) = Server::start() else { return };
-    server.command(&["ACL", "SETUSER", "viewer", "on", ">word", "~*", "+@read", "+@connection", "+info"]);
-    let reader = replica(&server.url().replace("//", "//viewer:word@"));
+    let reader = replica(&user(&server, READS));
     run(async {
         until("it has been idle for a while", async || calls(&server, "xread") > 3).await;
         assert_eq!(rejected_calls(&server, "xtrim"), 1);
         assert!(Monitor::of(&reader).health().contains("Serving"));
+    });
+}
+
+/// Creates a user with these rights, and returns its URL.
+fn user(server: &Server, rights: &str) -> String {
+    let mut command = vec!["ACL", "SETUSER", "app", "on", ">word", "~*"];
+    command.extend(rights.split(' '));
+    assert_eq!(server.command(&command), "+OK\r\n");
+    server.url().replace("//", "//app:word@")
+}
+
+fn fail_snapshot(server: &Server) {
+    fs::create_dir(server.folder.path().join("dump.rdb")).unwrap();
+    server.set("save", "3600 1");
+    server.command(&["BGSAVE"]);
+    server.until(&["DEL", "other"], "MISCONF");
+}
+
+/// Lets the server refuse an invalidation after `fault`, and accept one after `repair`.
+async fn assert_max_lag_applies(
+    [writer, reader]: [&str; 2],
+    fault: impl FnOnce(),
+    reason: &str,
+    repair: impl FnOnce(),
+) {
+    let writer = replica(writer);
+    let reader = patient(bus(reader).max_lag(Duration::from_secs(2))).build();
+    let monitor = Monitor::of(&reader);
+    settle(&writer, &reader).await;
+    fault();
+    for _ in 0..2 {
+        store(&reader, "row").await;
+        writer.invalidate_key("row").await.unwrap_err();
+        until("the stale value is gone", async || !reader.contains_key("row").await).await;
+    }
+    monitor.until_health_says(&["Degraded", "accepts no invalidations", reason]).await;
+    assert_eq!(monitor.metric("hydracache_bus_readable"), 0);
+
+    repair();
+    monitor.until_health_says(&["Serving"]).await;
+    settle(&writer, &reader).await;
+}
+
+#[test]
+fn a_reader_without_the_right_to_write_notices_a_failed_snapshot() {
+    on_both_servers(|| {
+        for (rights, reason) in [(READS, "MISCONF"), (&format!("{READS} -ping"), "`PING`")] {
+            let Some(server) = Server::start() else { return };
+            let urls = [&*server.url(), &user(&server, rights)];
+            let save = || {
+                fs::remove_dir(server.folder.path().join("dump.rdb")).unwrap();
+                server.command(&["BGSAVE"]);
+            };
+            run(assert_max_lag_applies(urls, || fail_snapshot(&server), reason, save));
+        }
+    });
+}
+
+#[test]
+fn a_reader_without_the_right_to_write_notices_missing_replicas() {
+    on_both_servers(|| {
+        let Some(server) = Server::start() else { return };
+        let urls = [&*server.url(), &user(&server, READS)];
+        let setting = "min-replicas-to-write";
+        run(assert_max_lag_applies(urls, || server.set(setting, "1"), setting, || server.set(setting, "0")));
+    });
+}
+
+#[test]
+fn a_full_server_is_noticed_if_the_user_cannot_publish_with_a_script() {
+    on_both_servers(|| {
+        for rights in ["+@all -@scripting", "+@all -xtrim"] {
+            let Some(server) = Server::start() else { return };
+            let url = user(&server, rights);
+            let fill = || server.set("maxmemory", "1");
+            run(assert_max_lag_applies([&url, &url], fill, "is full", || server.set("maxmemory", "0")));
+        }
+    });
+}
+
+#[test]
+fn the_advised_rights_let_a_full_server_take_invalidations() {
+    on_both_servers(|| {
+        let Some(server) = Server::start() else { return };
+        let url = user(&server, "+@all -@scripting -xtrim");
+        let [writer, reader] = [(); 2].map(|()| replica(&url));
+        let monitor = Monitor::of(&reader);
+        run(async {
+            settle(&writer, &reader).await;
+            server.set("maxmemory", "1");
+            monitor.until_health_says(&["Degraded", "allow `XTRIM` and `EVAL`"]).await;
+            user(&server, "+xtrim +eval");
+            monitor.until_health_says(&["Serving"]).await;
+            settle(&writer, &reader).await;
+        });
     });
 }
 

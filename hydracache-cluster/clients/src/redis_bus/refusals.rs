@@ -1,7 +1,7 @@
 //! Notices a server that answers reads, but accepts no messages.
 //!
-//! It may have failed to save a snapshot, be a former primary, or be too old. Its stream is then as silent as
-//! if nobody wrote, so an idle reader probes it with a write.
+//! It may have failed to save a snapshot, be full, be a former primary, or be too old. Its stream is then as
+//! silent as if nobody wrote, so an idle reader probes it with a write, and looks at its `INFO`.
 
 use std::sync::atomic::Ordering;
 
@@ -9,10 +9,15 @@ use redis::Value;
 use tokio::time::timeout;
 
 use super::{READ_TIMEOUT, Shared};
-use crate::redis_server::{Link, is_refused, is_unsupported};
+use crate::redis_server::{Link, info_field, is_refused, is_unsupported};
 
 const TOO_OLD: &str = "the server refuses the stream id `0-*`, as Redis 6 does; `RedisBus` needs Redis 7 or \
     newer, or Valkey, so upgrade the server or use `RedisTier`";
+const FULL: &str = "the server is full, and then only a script can publish; free some memory, or allow `XTRIM` \
+    and `EVAL`";
+const NO_REPLICAS: &str = "the server has no replica, but `min-replicas-to-write` requires one";
+const FAILED_TO_SAVE: &str = "the server has failed to save its data, which stops writes by default; repair its \
+    disk, or allow `PING`, which shows whether it does";
 
 /// What the server does with writes.
 #[derive(Debug, PartialEq, Eq)]
@@ -20,24 +25,40 @@ pub(super) enum Writes {
     Accepted,
     /// With the reason.
     Refused(String),
-    /// This process may only read, which says nothing about the writers.
+    /// This process may only read, and nothing suggests that the writers are refused.
     Unknown,
 }
 
 impl Shared {
-    /// Sends a write that changes nothing, and that a full server accepts.
-    pub(super) async fn probe(&self, link: &Link) -> Result<Writes, String> {
+    /// `may_write` is `false` after [`Writes::Unknown`]: each further write would be a denial in the server's
+    /// log.
+    pub(super) async fn probe(&self, link: &Link, may_write: bool) -> Result<Writes, String> {
         if self.is_too_old() {
             return Ok(Writes::Refused(TOO_OLD.to_owned()));
         }
+        let probe = async {
+            let writes = if may_write { self.try_write(link).await? } else { Writes::Unknown };
+            if writes != Writes::Unknown {
+                return Ok(writes);
+            }
+            Ok(refusal_in_info(link).await?.map_or(Writes::Unknown, Writes::Refused))
+        };
+        timeout(READ_TIMEOUT, probe).await.unwrap_or_else(|_| {
+            Ok(Writes::Refused(format!("the server did not answer a write within {READ_TIMEOUT:?}")))
+        })
+    }
+
+    /// Sends a write that changes nothing, and that a full server accepts. `XADD` needs a script there.
+    async fn try_write(&self, link: &Link) -> Result<Writes, String> {
         let mut trim = redis::cmd("XTRIM");
         trim.arg(&self.stream).arg("MAXLEN").arg(i64::MAX);
-        let Ok(answered) = timeout(READ_TIMEOUT, link.ask(trim)).await else {
-            return Ok(Writes::Refused(format!("the server did not answer a write within {READ_TIMEOUT:?}")));
-        };
-        Ok(match answered?.0 {
+        let ((answer, _), stats) = tokio::try_join!(link.ask(trim), info(link, &["stats"]))?;
+        Ok(match answer {
             answer if is_unsupported(&answer) || is_refused(&answer, "READONLY") => Writes::Unknown,
             Value::ServerError(error) => Writes::Refused(error.to_string()),
+            _ if is_full(link, &stats).await? && !runs_scripts(link).await? => {
+                Writes::Refused(FULL.to_owned())
+            }
             _ => Writes::Accepted,
         })
     }
@@ -62,4 +83,53 @@ impl Shared {
         }
         Err(TOO_OLD.to_owned())
     }
+}
+
+/// Why the server may refuse writes, as far as a user can tell who may not try one.
+async fn refusal_in_info(link: &Link) -> Result<Option<String>, String> {
+    let info = &info(link, &["stats", "replication", "persistence"]).await?;
+    // The writers may have the rights for a script, but this user cannot see that.
+    if is_full(link, info).await? {
+        return Ok(Some(FULL.to_owned()));
+    }
+    // The server lists this field only if it requires replicas.
+    if info_field(info, "min_slaves_good_slaves") == Some("0") {
+        return Ok(Some(NO_REPLICAS.to_owned()));
+    }
+    let saves = ["rdb_last_bgsave_status", "aof_last_write_status"];
+    if !saves.iter().any(|status| info_field(info, status) == Some("err")) {
+        return Ok(None);
+    }
+    // A server that stops writes for this reason refuses `PING` too.
+    Ok(match link.ask(redis::cmd("PING")).await?.0 {
+        answer if is_unsupported(&answer) => Some(FAILED_TO_SAVE.to_owned()),
+        Value::ServerError(error) => Some(error.to_string()),
+        _ => None,
+    })
+}
+
+/// Whether the server stays above its `maxmemory`. `used_memory` would not do: a server that evicts exceeds
+/// the limit again and again, and still accepts writes.
+async fn is_full(link: &Link, stats: &str) -> Result<bool, String> {
+    if info_field(stats, "current_eviction_exceeded_time").is_none_or(|millis| millis == "0") {
+        return Ok(false);
+    }
+    // That time keeps running if the limit is removed while the server is full.
+    Ok(info_field(&info(link, &["memory"]).await?, "maxmemory") != Some("0"))
+}
+
+async fn runs_scripts(link: &Link) -> Result<bool, String> {
+    let mut script = redis::cmd("EVAL");
+    script.arg("return 1").arg(0);
+    Ok(!is_unsupported(&link.ask(script).await?.0))
+}
+
+/// Empty if the server does not offer the command.
+async fn info(link: &Link, sections: &[&str]) -> Result<String, String> {
+    if !link.takes_info() {
+        return Ok(String::new());
+    }
+    let mut info = redis::cmd("INFO");
+    info.arg(sections);
+    Ok(redis::from_redis_value(link.ask(info).await?.0).unwrap_or_default())
 }

@@ -33,7 +33,7 @@ use self::url::Url;
 
 pub(crate) use answers::{accepted, is_full, is_refused, is_unsupported};
 pub use credentials::RedisCredentials;
-pub(crate) use identity::Identity;
+pub(crate) use identity::{Identity, field as info_field};
 pub(crate) use link::Link;
 
 /// One or more servers of Redis or Valkey, and how to log in there.
