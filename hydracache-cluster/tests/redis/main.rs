@@ -26,6 +26,7 @@ mod failover_race;
 mod failures;
 mod fleet;
 mod large_values;
+mod late_waiters;
 mod limited;
 mod logins;
 mod long_keys;

@@ -22,8 +22,17 @@ pub(crate) struct WaiterCheck {
     pub(crate) overwrites: bool,
     /// The outcome is a timeout, or an error that is not cached.
     pub(crate) may_be_outage: bool,
-    /// The answer. It stays `false` if the tier is not asked, or fails.
-    pub(crate) is_outdated: bool,
+    pub(crate) answer: TierCheck,
+}
+
+/// What the second tier has said of an outcome.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum TierCheck {
+    /// Nothing was invalidated during the load, or the outcome needs no check.
+    Passed,
+    Outdated,
+    /// The tier has failed, so it may know of an invalidation.
+    Unanswered,
 }
 
 impl WaiterCheck {
@@ -44,7 +53,7 @@ impl WaiterCheck {
 impl Drop for WaiterCheck {
     fn drop(&mut self) {
         let Some(flight) = self.load.flight.get() else { return };
-        let _ = flight.is_outdated_in_tier.set(self.is_outdated);
+        let _ = flight.tier_check.set(self.answer);
         flight.wake();
     }
 }
