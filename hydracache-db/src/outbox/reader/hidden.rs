@@ -9,24 +9,39 @@ use crate::error::{Context, DbError, DbErrorKind};
 use crate::outbox::OutboxDatabase;
 use crate::outbox::statement::Statement;
 
-/// The policies for the reads of the current role, and whether each passes all rows.
+/// The policies for the reads of the current role, and whether each is known to pass all rows.
 ///
-/// A condition without a column has one result for all rows, and `query_to_xml` evaluates it. That returns a
-/// text only if the query has a row, and needs no libxml for a row without columns.
+/// A condition without a column of the outbox has one result for all rows, and `query_to_xml` evaluates it.
+/// That returns a text only if the query has a row, and needs no libxml for a row without columns.
+///
+/// An evaluation may fail, as for an unknown setting. So it leaves out the conditions that a read does not
+/// evaluate either: those of other roles, and the alternatives to `true`. Unlike a read, it also needs the
+/// right to use the schemas in the condition. `pg_depend` does not list a whole row, whose `varattno` is 0.
 const POLICIES: &str = "
+    with applying as materialized (
+        select oid, polname, polpermissive, polqual::text as tree, pg_get_expr(polqual, polrelid) as condition
+        from pg_policy
+        where polrelid = 'hydracache_outbox'::regclass
+            and polcmd in ('r', '*')
+            and polqual is not null
+            and exists (select from unnest(polroles) grantee where grantee = 0 or pg_has_role(grantee, 'usage')))
     select
         polname,
         polpermissive,
         case
-            when pg_get_expr(polqual, polrelid) = 'true' then true
-            when strpos(polqual::text, '{VAR ') > 0 then false
-            else query_to_xml('select where ' || pg_get_expr(polqual, polrelid), true, true, '')::text <> ''
+            when condition = 'true' then true
+            when polpermissive and exists (select from applying where polpermissive and condition = 'true') then false
+            when strpos(tree, ':varattno 0 ') > 0 then false
+            when strpos(tree, '{VAR ') > 0 and needs.column_of_outbox then false
+            when needs.forbidden_schema then false
+            else query_to_xml('select where ' || condition, true, true, '')::text <> ''
         end as passes_all
-    from pg_policy
-    where polrelid = 'hydracache_outbox'::regclass
-        and polcmd in ('r', '*')
-        and polqual is not null
-        and exists (select from unnest(polroles) grantee where grantee = 0 or pg_has_role(grantee, 'usage'))";
+    from applying, lateral (
+        select
+            bool_or(refobjid = 'hydracache_outbox'::regclass and refobjsubid <> 0) as column_of_outbox,
+            bool_or(deptype = 'n' and not has_schema_privilege(used.schema::regnamespace, 'usage')) as forbidden_schema
+        from pg_depend, pg_identify_object(refclassid, refobjid, 0) used
+        where classid = 'pg_policy'::regclass and objid = applying.oid) needs";
 
 /// The SQL for [`State::restricted_role`](super::page::State::restricted_role).
 ///
@@ -58,7 +73,9 @@ pub(super) enum Policies {
 
 impl Policies {
     pub(super) async fn of<DB: OutboxDatabase>(pool: &Pool<DB>) -> ::sqlx::Result<Self> {
-        let sql = "select has_table_privilege('pg_policy', 'select')::text, null::text";
+        let sql = "select
+            (has_table_privilege('pg_policy', 'select') and has_table_privilege('pg_depend', 'select'))::text,
+            null::text";
         let (answer, _) = DB::fetch_texts(pool, Statement::new(sql, [])).await?;
         Ok(if answer == "true" { Self::Readable } else { Self::Unreadable })
     }
@@ -116,7 +133,7 @@ impl HiddenRows {
                 "limit the restrictive policy to other roles, or run `drop policy {policy} on hydracache_outbox`"
             ),
             Cause::UnreadablePolicies => {
-                format!("let it check the policies: run `grant select on pg_policy to {role}`")
+                format!("let it check the policies: run `grant select on pg_policy, pg_depend to {role}`")
             }
         };
         Finding::new(

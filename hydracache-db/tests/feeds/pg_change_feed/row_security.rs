@@ -136,6 +136,7 @@ async fn a_policy_that_may_filter_the_rows_counts_as_hiding_them() {
         format!("{all}; {restrictive} using (name like 'user:2%')"),
         format!("{all}; {restrictive} for select using (current_user = 'other')"),
         format!("{all}; revoke select on pg_policy from public"),
+        format!("{all}; revoke select on pg_depend from public"),
     ] {
         let Some(database) = Database::new().await else { return };
         let [followed, relayed] = [(); 2].map(|()| runtime_of(HydraCache::local()));
@@ -157,6 +158,58 @@ async fn a_policy_that_may_filter_the_rows_counts_as_hiding_them() {
         assert_eq!(cached_users(&followed).await, [false, true], "{policies}");
         assert_eq!(relay.run_once().await.unwrap().published, 1);
     }
+}
+
+#[tokio::test]
+async fn a_policy_may_look_up_the_role_in_another_table() {
+    let Some(database) = Database::new().await else { return };
+    database.run(&format!("{SECURE}; create table readers as select 'APP'::regrole as reader")).await;
+    database.run("grant select on readers to APP").await;
+    let listed = "select from readers where reader = quote_ident(current_user)::regrole";
+    for (condition, is_hidden) in [
+        (format!("exists ({listed})"), false),
+        (format!("not exists ({listed})"), true),
+        (format!("exists ({listed} and name like 'user:2%')"), true),
+        (format!("exists ({listed} and hydracache_outbox::text like '%user:2%')"), true),
+    ] {
+        database.run(&format!("create policy one on hydracache_outbox using ({condition})")).await;
+        let error = database.error_at_start().await;
+        assert_eq!(error.map(|error| error.contains(HIDDEN)), is_hidden.then_some(true), "{condition}");
+        database.run("drop policy one on hydracache_outbox").await;
+    }
+}
+
+/// A function that the role may run in a policy, but cannot call by its name.
+const PRIVATE_FUNCTION: &str =
+    "create schema private; create function private.may_read() returns boolean return true";
+
+#[tokio::test]
+async fn conditions_that_do_not_decide_are_not_evaluated() {
+    let Some(database) = Database::new().await else { return };
+    let unset = "using (current_setting('app.tenant') = 'acme')";
+    let policies = format!(
+        "create policy of_tenant on hydracache_outbox {unset};
+        create policy of_function on hydracache_outbox using (private.may_read());
+        create policy of_others on hydracache_outbox as restrictive to pg_signal_backend {unset};
+        create policy everything on hydracache_outbox to APP using (true)"
+    );
+    database.run(&format!("{SECURE}; {PRIVATE_FUNCTION}; {policies}")).await;
+    assert_eq!(database.error_at_start().await, None);
+
+    database.run("create policy nothing on hydracache_outbox as restrictive using (false)").await;
+    let error = database.error_at_start().await.unwrap();
+    assert_eq!(advised_sql(&error), "drop policy nothing on hydracache_outbox", "{error}");
+}
+
+#[tokio::test]
+async fn a_condition_that_the_role_cannot_evaluate_gets_advice_that_works() {
+    let Some(database) = Database::new().await else { return };
+    let policy = "create policy one on hydracache_outbox using (private.may_read())";
+    database.run(&format!("{SECURE}; {PRIVATE_FUNCTION}; {policy}")).await;
+    let error = database.error_at_start().await.unwrap();
+    assert!(error.contains(HIDDEN), "{error}");
+    run(&database.owner, advised_sql(&error)).await;
+    assert_eq!(database.error_at_start().await, None);
 }
 
 #[tokio::test]
