@@ -138,6 +138,30 @@ fn a_full_server_is_noticed_if_the_user_cannot_publish_with_a_script() {
 }
 
 #[test]
+fn a_reader_without_scripts_trusts_a_full_server_while_the_writers_can_publish() {
+    on_both_servers(|| {
+        for rights in [READS, "+@all -@scripting"] {
+            let Some(server) = Server::start() else { return };
+            let writer = replica(&server.url());
+            let reader = patient(bus(&user(&server, rights)).max_lag(Duration::from_secs(2))).build();
+            run(async {
+                settle(&writer, &reader).await;
+                store(&reader, "kept").await;
+                server.set("maxmemory", "1");
+                for _ in 0..2 {
+                    let reads = calls(&server, "xread");
+                    until("both have been idle", async || calls(&server, "xread") > reads + 12).await;
+                    assert!(reader.contains_key("kept").await, "{rights}");
+                    store(&reader, "row").await;
+                    writer.invalidate_key("row").await.unwrap();
+                    until("the stale value is gone", async || !reader.contains_key("row").await).await;
+                }
+            });
+        }
+    });
+}
+
+#[test]
 fn the_advised_rights_let_a_full_server_take_invalidations() {
     on_both_servers(|| {
         let Some(server) = Server::start() else { return };
@@ -147,6 +171,7 @@ fn the_advised_rights_let_a_full_server_take_invalidations() {
         run(async {
             settle(&writer, &reader).await;
             server.set("maxmemory", "1");
+            writer.invalidate_key("row").await.unwrap_err();
             monitor.until_health_says(&["Degraded", "allow `XTRIM` and `EVAL`"]).await;
             user(&server, "+xtrim +eval");
             monitor.until_health_says(&["Serving"]).await;

@@ -4,6 +4,7 @@
 //! silent as if nobody wrote, so an idle reader probes it with a write, and looks at its `INFO`.
 
 use std::sync::atomic::Ordering;
+use std::sync::{Mutex, PoisonError};
 
 use redis::Value;
 use tokio::time::timeout;
@@ -29,6 +30,34 @@ pub(super) enum Writes {
     Unknown,
 }
 
+/// Tells from the server's count of refused `XADD`s whether a full server turns a writer away.
+///
+/// A writer that may run a script is refused once, and then its message arrives. Any other keeps trying.
+#[derive(Debug, Default)]
+pub(super) struct RefusedAdds(Mutex<LastProbe>);
+
+#[derive(Debug, Default)]
+struct LastProbe {
+    highest_message: u64,
+    /// The count when a message had last arrived.
+    explained: u64,
+}
+
+impl RefusedAdds {
+    /// Whether the count has risen since the last message. `count` is `None` while the server is not full.
+    fn are_unexplained(&self, count: Option<u64>, highest_message: u64) -> bool {
+        let mut last = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let has_new_message = highest_message > last.highest_message;
+        last.highest_message = last.highest_message.max(highest_message);
+        let Some(count) = count else { return false };
+        // A restart or `CONFIG RESETSTAT` lowers the count.
+        if has_new_message || count < last.explained {
+            last.explained = count;
+        }
+        count > last.explained
+    }
+}
+
 impl Shared {
     /// `may_write` is `false` after [`Writes::Unknown`]: each further write would be a denial in the server's
     /// log.
@@ -41,7 +70,7 @@ impl Shared {
             if writes != Writes::Unknown {
                 return Ok(writes);
             }
-            Ok(refusal_in_info(link).await?.map_or(Writes::Unknown, Writes::Refused))
+            Ok(self.refusal_in_info(link).await?.map_or(Writes::Unknown, Writes::Refused))
         };
         timeout(READ_TIMEOUT, probe).await.unwrap_or_else(|_| {
             Ok(Writes::Refused(format!("the server did not answer a write within {READ_TIMEOUT:?}")))
@@ -56,11 +85,46 @@ impl Shared {
         Ok(match answer {
             answer if is_unsupported(&answer) || is_refused(&answer, "READONLY") => Writes::Unknown,
             Value::ServerError(error) => Writes::Refused(error.to_string()),
-            _ if is_full(link, &stats).await? && !runs_scripts(link).await? => {
+            _ if self.is_too_full(link, &stats).await? && !runs_scripts(link).await? => {
                 Writes::Refused(FULL.to_owned())
             }
             _ => Writes::Accepted,
         })
+    }
+
+    /// Why the server may refuse writes, as far as a user can tell who may not try one.
+    async fn refusal_in_info(&self, link: &Link) -> Result<Option<String>, String> {
+        let info = &info(link, &["stats", "replication", "persistence"]).await?;
+        if self.is_too_full(link, info).await? {
+            return Ok(Some(FULL.to_owned()));
+        }
+        // The server lists this field only if it requires replicas.
+        if info_field(info, "min_slaves_good_slaves") == Some("0") {
+            return Ok(Some(NO_REPLICAS.to_owned()));
+        }
+        let saves = ["rdb_last_bgsave_status", "aof_last_write_status"];
+        if !saves.iter().any(|status| info_field(info, status) == Some("err")) {
+            return Ok(None);
+        }
+        // A server that stops writes for this reason refuses `PING` too.
+        Ok(match link.ask(redis::cmd("PING")).await?.0 {
+            answer if is_unsupported(&answer) => Some(FAILED_TO_SAVE.to_owned()),
+            Value::ServerError(error) => Some(error.to_string()),
+            _ => None,
+        })
+    }
+
+    /// Whether a writer is refused for lack of memory. A full server alone does not show that, because the
+    /// writers may have the rights for a script even if this user does not.
+    async fn is_too_full(&self, link: &Link, stats: &str) -> Result<bool, String> {
+        let mut count = None;
+        if is_full(link, stats).await? {
+            let commands = info(link, &["commandstats"]).await?;
+            // Without the count, any writer may have been refused.
+            let Some(refused) = refused_adds(&commands) else { return Ok(true) };
+            count = Some(refused);
+        }
+        Ok(self.refused_adds.are_unexplained(count, self.highest.load(Ordering::Relaxed)))
     }
 
     pub(super) fn is_too_old(&self) -> bool {
@@ -85,29 +149,6 @@ impl Shared {
     }
 }
 
-/// Why the server may refuse writes, as far as a user can tell who may not try one.
-async fn refusal_in_info(link: &Link) -> Result<Option<String>, String> {
-    let info = &info(link, &["stats", "replication", "persistence"]).await?;
-    // The writers may have the rights for a script, but this user cannot see that.
-    if is_full(link, info).await? {
-        return Ok(Some(FULL.to_owned()));
-    }
-    // The server lists this field only if it requires replicas.
-    if info_field(info, "min_slaves_good_slaves") == Some("0") {
-        return Ok(Some(NO_REPLICAS.to_owned()));
-    }
-    let saves = ["rdb_last_bgsave_status", "aof_last_write_status"];
-    if !saves.iter().any(|status| info_field(info, status) == Some("err")) {
-        return Ok(None);
-    }
-    // A server that stops writes for this reason refuses `PING` too.
-    Ok(match link.ask(redis::cmd("PING")).await?.0 {
-        answer if is_unsupported(&answer) => Some(FAILED_TO_SAVE.to_owned()),
-        Value::ServerError(error) => Some(error.to_string()),
-        _ => None,
-    })
-}
-
 /// Whether the server stays above its `maxmemory`. `used_memory` would not do: a server that evicts exceeds
 /// the limit again and again, and still accepts writes.
 async fn is_full(link: &Link, stats: &str) -> Result<bool, String> {
@@ -116,6 +157,15 @@ async fn is_full(link: &Link, stats: &str) -> Result<bool, String> {
     }
     // That time keeps running if the limit is removed while the server is full.
     Ok(info_field(&info(link, &["memory"]).await?, "maxmemory") != Some("0"))
+}
+
+/// How often the server has refused `XADD`. `None` if it does not say.
+fn refused_adds(commands: &str) -> Option<u64> {
+    // A command that was never called has no line.
+    let Some(of_add) = info_field(commands, "cmdstat_xadd") else {
+        return commands.contains("rejected_calls=").then_some(0);
+    };
+    of_add.split(',').find_map(|figure| figure.strip_prefix("rejected_calls="))?.parse().ok()
 }
 
 async fn runs_scripts(link: &Link) -> Result<bool, String> {
