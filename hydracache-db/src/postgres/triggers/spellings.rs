@@ -77,7 +77,7 @@ impl Triggers {
             if id_type = any ({SPELLED_TYPES}) then
 {collect}                {others} := array(
                     select unnest(of_row::text[]) from unnest({others}) of_row
-                    except select replace(one, '%', '%25') from unnest({values}) one);
+                    except select replace(one, '%', '%25') from unnest({values}) one where one is not null);
 {if_unknown}            end if;
             if array_position({others}, null) is not null then
                 ids := null;

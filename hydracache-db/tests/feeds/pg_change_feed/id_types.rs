@@ -127,6 +127,8 @@ async fn an_instant_is_reported_as_each_library_writes_it() {
             "{beyond}"
         );
     }
+    let with_null = "insert into things values ('10000-01-01'), (null)";
+    assert!(service.ends_everything(with_null).await);
 }
 
 #[tokio::test]
