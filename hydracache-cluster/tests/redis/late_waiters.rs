@@ -1,5 +1,6 @@
 //! Calls that join a slow load while their process cannot reach the server.
 
+use std::convert::Infallible;
 use std::pin::pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering::SeqCst};
@@ -109,6 +110,46 @@ fn late_calls_share_one_more_load_if_the_server_cannot_check_the_first() {
             assert_eq!(reader.loads(), 2, "{name}");
         });
     }
+}
+
+/// Usually a call loads by itself after two loads have returned nothing for it.
+#[test]
+fn late_calls_share_one_more_load_after_an_unchecked_hedge_too() {
+    let _turn = turn();
+    let Some(server) = Server::start() else { return };
+    run(async {
+        let reader = Reader::connect(&server, RefreshOptions::new()).await;
+        // A load gets a hedge only after a faster one has succeeded.
+        let clock = reader.clock.clone();
+        let fast = move || async move {
+            clock.advance(Duration::from_millis(10));
+            Ok::<_, Infallible>(0_u32)
+        };
+        reader.cache.get_or_load("fast", CacheOptions::new(), fast).await.unwrap();
+
+        let mut first = pin!(reader.read());
+        until("the load runs", async || poll!(&mut first).is_pending() && reader.loads() == 1).await;
+        reader.proxy.set_target(None);
+        reader.clock.advance(Duration::from_secs(2));
+        let mut hedge = pin!(reader.read());
+        until("the hedge runs", async || poll!(&mut hedge).is_pending() && reader.loads() == 2).await;
+        reader.source.version.store(1, SeqCst);
+        reader.clock.advance(Duration::from_secs(2));
+        let mut late = pin!(join_all((0..LATE_CALLS).map(|_| reader.read())));
+        assert!(poll!(&mut late).is_pending());
+
+        reader.source.answers.add_permits(1);
+        assert_eq!(first.await, Some(0));
+        let have_rejoined =
+            async || poll!(&mut late).is_pending() && reader.cache.stats().rejoins >= LATE_CALLS as u64;
+        until("the late calls have refused the result", have_rejoined).await;
+        reader.source.answers.add_permits(1);
+        assert_eq!(hedge.await, Some(0));
+        until("the late calls load", async || poll!(&mut late).is_pending() && reader.loads() > 2).await;
+        reader.source.answers.add_permits(LATE_CALLS);
+        assert_eq!(late.await, [Some(1); LATE_CALLS]);
+        assert_eq!(reader.loads(), 3);
+    });
 }
 
 #[test]
