@@ -65,6 +65,10 @@ async fn a_follower_starts_only_if_it_can_see_the_rows() {
         ("to pg_signal_backend using (true)", true),
         ("for select to pg_monitor using (true)", false),
         ("using (current_user like 'App%')", false),
+        ("using ((select current_user) like 'App%')", false),
+        ("using (current_user = 'other')", true),
+        ("using (current_setting('app.admin', true)::boolean)", true),
+        ("using (name like 'user:2%')", true),
     ] {
         database.run(&format!("create policy one on hydracache_outbox {policy}")).await;
         let error = database.error_at_start().await;
@@ -114,11 +118,116 @@ async fn a_relay_reports_it_and_publishes_the_rows_later() {
     database.run(&format!("{SECURE}; {UPDATE}")).await;
     let relay = OutboxRelay::new(database.app.clone()).publish_for_cache(runtime.default_cache());
     assert_eq!(relay.run_once().await.unwrap().published, 0);
+    assert_eq!(cached_users(&runtime).await, [false; 2], "it knows that it misses rows");
 
+    cache_users(&runtime).await;
     database.run(advised_sql(&problem(&runtime, HIDDEN).unwrap())).await;
     assert_eq!(relay.run_once().await.unwrap().published, 1);
     assert_eq!(cached_users(&runtime).await, [false, true]);
     assert_eq!(problem(&runtime, HIDDEN), None);
+}
+
+#[tokio::test]
+async fn a_policy_that_may_filter_the_rows_counts_as_hiding_them() {
+    let all = "create policy everything on hydracache_outbox using (true)";
+    let restrictive = "create policy \"Only 2\" on hydracache_outbox as restrictive";
+    for policies in [
+        "create policy APP on hydracache_outbox using (name like 'user:2%')".to_owned(),
+        format!("{all}; {restrictive} using (name like 'user:2%')"),
+        format!("{all}; {restrictive} for select using (current_user = 'other')"),
+        format!("{all}; revoke select on pg_policy from public"),
+        format!("{all}; revoke select on pg_depend from public"),
+    ] {
+        let Some(database) = Database::new().await else { return };
+        let [followed, relayed] = [(); 2].map(|()| runtime_of(HydraCache::local()));
+        let follower = OutboxFollower::new(database.app.clone()).max_lag(Duration::from_secs(600));
+        let follower = follower.apply_to_cache(followed.default_cache()).start().await.unwrap();
+        let relay = OutboxRelay::new(database.app.clone()).publish_for_cache(relayed.default_cache());
+        cache_users(&followed).await;
+        cache_users(&relayed).await;
+        database.run(&format!("{SECURE}; {policies}; {UPDATE}")).await;
+        let caught_up = follower.caught_up().await;
+        relay.run_once().await.unwrap();
+        assert_eq!(cached_users(&followed).await, [false; 2], "{policies}");
+        assert_eq!(cached_users(&relayed).await, [false; 2], "{policies}");
+
+        let error = caught_up.unwrap_err().to_string();
+        assert_eq!(database.error_at_start().await.unwrap(), error);
+        run(&database.owner, advised_sql(&error)).await;
+        follower.caught_up().await.unwrap();
+        assert_eq!(cached_users(&followed).await, [false, true], "{policies}");
+        assert_eq!(relay.run_once().await.unwrap().published, 1);
+    }
+}
+
+#[tokio::test]
+async fn a_policy_may_look_up_the_role_in_another_table() {
+    let Some(database) = Database::new().await else { return };
+    database.run(&format!("{SECURE}; create table readers as select 'APP'::regrole as reader")).await;
+    database.run("grant select on readers to APP").await;
+    let listed = "select from readers where reader = quote_ident(current_user)::regrole";
+    for (condition, is_hidden) in [
+        (format!("exists ({listed})"), false),
+        (format!("not exists ({listed})"), true),
+        (format!("exists ({listed} and name like 'user:2%')"), true),
+        (format!("exists ({listed} and hydracache_outbox::text like '%user:2%')"), true),
+    ] {
+        database.run(&format!("create policy one on hydracache_outbox using ({condition})")).await;
+        let error = database.error_at_start().await;
+        assert_eq!(error.map(|error| error.contains(HIDDEN)), is_hidden.then_some(true), "{condition}");
+        database.run("drop policy one on hydracache_outbox").await;
+    }
+}
+
+/// A function that the role may run in a policy, but cannot call by its name.
+const PRIVATE_FUNCTION: &str =
+    "create schema private; create function private.may_read() returns boolean return true";
+
+#[tokio::test]
+async fn conditions_that_do_not_decide_are_not_evaluated() {
+    let Some(database) = Database::new().await else { return };
+    let unset = "using (current_setting('app.tenant') = 'acme')";
+    let policies = format!(
+        "create policy of_tenant on hydracache_outbox {unset};
+        create policy of_function on hydracache_outbox using (private.may_read());
+        create policy of_others on hydracache_outbox as restrictive to pg_signal_backend {unset};
+        create policy everything on hydracache_outbox to APP using (true)"
+    );
+    database.run(&format!("{SECURE}; {PRIVATE_FUNCTION}; {policies}")).await;
+    assert_eq!(database.error_at_start().await, None);
+
+    database.run("create policy nothing on hydracache_outbox as restrictive using (false)").await;
+    let error = database.error_at_start().await.unwrap();
+    assert_eq!(advised_sql(&error), "drop policy nothing on hydracache_outbox", "{error}");
+}
+
+#[tokio::test]
+async fn a_condition_that_the_role_cannot_evaluate_gets_advice_that_works() {
+    let Some(database) = Database::new().await else { return };
+    let policy = "create policy one on hydracache_outbox using (private.may_read())";
+    database.run(&format!("{SECURE}; {PRIVATE_FUNCTION}; {policy}")).await;
+    let error = database.error_at_start().await.unwrap();
+    assert!(error.contains(HIDDEN), "{error}");
+    run(&database.owner, advised_sql(&error)).await;
+    assert_eq!(database.error_at_start().await, None);
+}
+
+#[tokio::test]
+async fn a_restrictive_policy_that_hides_nothing_is_accepted() {
+    let Some(database) = Database::new().await else { return };
+    database.run(&format!("{SECURE}; create policy everything on hydracache_outbox using (true)")).await;
+    for (nth, policy) in [
+        "to pg_signal_backend using (false)",
+        "for delete using (false)",
+        "with check (name <> '')",
+        "using (current_user like 'App%') with check (name <> '')",
+    ]
+    .into_iter()
+    .enumerate()
+    {
+        database.run(&format!("create policy p{nth} on hydracache_outbox as restrictive {policy}")).await;
+        assert_eq!(database.error_at_start().await, None, "{policy}");
+    }
 }
 
 #[tokio::test]
