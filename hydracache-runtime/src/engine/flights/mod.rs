@@ -6,6 +6,6 @@ mod progress;
 mod table;
 
 pub(crate) use cancellation::Cancellation;
-pub(crate) use flight::{Flight, FlightResult, FlightState, Outcome};
+pub(crate) use flight::{Flight, FlightResult, FlightState, Outcome, TierCheck};
 pub(crate) use progress::{Progress, Watcher};
 pub(crate) use table::{Flights, Shard, Slot};

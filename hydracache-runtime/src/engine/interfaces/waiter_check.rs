@@ -6,6 +6,7 @@
 use crate::base::sync::{Arc, Ordering};
 use crate::base::time::clock::Tick;
 use crate::engine::Claim;
+use crate::engine::flights::TierCheck;
 use crate::entry::Entry;
 use crate::lease::SeenMarkers;
 
@@ -23,16 +24,6 @@ pub(crate) struct WaiterCheck {
     /// The outcome is a timeout, or an error that is not cached.
     pub(crate) may_be_outage: bool,
     pub(crate) answer: TierCheck,
-}
-
-/// What the second tier has said of an outcome.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum TierCheck {
-    /// Nothing was invalidated during the load, or the outcome needs no check.
-    Passed,
-    Outdated,
-    /// The tier has failed, so it may know of an invalidation.
-    Unanswered,
 }
 
 impl WaiterCheck {
