@@ -161,6 +161,24 @@ fn a_reader_without_scripts_trusts_a_full_server_while_the_writers_can_publish()
     });
 }
 
+/// A user who may only read adds such refusals itself.
+#[test]
+fn an_add_that_a_full_server_refuses_for_another_reason_does_not_count() {
+    on_both_servers(|| {
+        let Some(server) = Server::start() else { return };
+        let reader = replica(&user(&server, READS));
+        run(async {
+            reader.catch_up().await.unwrap();
+            server.set("maxmemory", "1");
+            assert!(server.command(&["XADD", "without-fields"]).starts_with("-ERR"));
+            let reads = calls(&server, "xread");
+            until("it has been idle", async || calls(&server, "xread") > reads + 3).await;
+            let health = Monitor::of(&reader).health();
+            assert!(!health.contains("the server is full"), "{health}");
+        });
+    });
+}
+
 #[test]
 fn the_advised_rights_let_a_full_server_take_invalidations() {
     on_both_servers(|| {

@@ -119,10 +119,11 @@ impl Shared {
     async fn is_too_full(&self, link: &Link, stats: &str) -> Result<bool, String> {
         let mut count = None;
         if is_full(link, stats).await? {
-            let commands = info(link, &["commandstats"]).await?;
+            let counts = info(link, &["commandstats", "errorstats"]).await?;
             // Without the count, any writer may have been refused.
-            let Some(refused) = refused_adds(&commands) else { return Ok(true) };
-            count = Some(refused);
+            let Some(refused) = refused_adds(&counts) else { return Ok(true) };
+            // A user who may only read is refused too. Only a lack of memory raises both counts.
+            count = Some(refusals_for_memory(&counts).map_or(refused, |of_memory| of_memory.min(refused)));
         }
         Ok(self.refused_adds.are_unexplained(count, self.highest.load(Ordering::Relaxed)))
     }
@@ -166,6 +167,15 @@ fn refused_adds(commands: &str) -> Option<u64> {
         return commands.contains("rejected_calls=").then_some(0);
     };
     of_add.split(',').find_map(|figure| figure.strip_prefix("rejected_calls="))?.parse().ok()
+}
+
+/// How often the server has refused any command for lack of memory. `None` if it does not say.
+fn refusals_for_memory(errors: &str) -> Option<u64> {
+    let Some(of_memory) = info_field(errors, "errorstat_OOM") else {
+        // With too many kinds of errors, the server stops counting them.
+        return (errors.contains("# Errorstats") && !errors.contains("ERRORSTATS_DISABLED")).then_some(0);
+    };
+    of_memory.strip_prefix("count=")?.parse().ok()
 }
 
 async fn runs_scripts(link: &Link) -> Result<bool, String> {
