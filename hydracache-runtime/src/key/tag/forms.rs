@@ -51,14 +51,14 @@ fn shortened(tag: &str) -> String {
 pub(crate) fn all(tag: &str) -> impl Iterator<Item = Cow<'_, str>> {
     let stored = stored(tag);
     let plain = if has_escapes(&stored) { Some(Cow::Owned(plain(&stored).into_owned())) } else { None };
-    iter::once(stored).chain(plain).chain(split(tag).map(Cow::Owned))
+    // Each write asks, and few tags have the comma of a value with parts.
+    let split = if has_byte(tag, b',') { split(tag) } else { None };
+    iter::once(stored).chain(plain).chain(split.map(Cow::Owned))
 }
 
 /// The split form, as it is stored. `None` if the tag has no value with parts.
+#[inline(never)]
 fn split(tag: &str) -> Option<String> {
-    if !has_byte(tag, b'%') {
-        return None;
-    }
     let tag = without_zones(tag);
     let plain = plain(&tag);
     has_parts(&plain).then(|| stored(&with_split_parts(&plain)).into_owned())

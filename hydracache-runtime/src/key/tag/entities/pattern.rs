@@ -34,6 +34,7 @@ impl Pattern {
         begins_with(tag, &self.start) && self.matches_rest(&tag[self.start.len()..])
     }
 
+    #[inline(never)]
     fn matches_rest(&self, rest: &str) -> bool {
         let Some((end, between)) = self.after_placeholders.split_last() else { return rest.is_empty() };
         // Of a shortened tag only the start is known. One that was too long ends with `?`.
