@@ -59,7 +59,8 @@ fn rows(ids: &[u64]) -> HashMap<u64, u64> {
 
 #[cached(tags = ["row:1"])]
 async fn async_row() -> u64 {
-    let version = SOURCE.load(SeqCst);
+    // Yielding only the task would keep the writer and the waiters off a machine with two cores.
+    let version = query();
     tokio::task::yield_now().await;
     version
 }
