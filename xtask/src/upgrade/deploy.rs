@@ -76,7 +76,7 @@ impl Deploy {
         (0..self.writes).try_for_each(|_| self.write(nodes))?;
         ensure!(self.hits - before >= self.writes, "the processes hardly cache, so the run proves nothing");
         if ["redis", "disk", "cluster"].iter().any(|kind| self.url.starts_with(kind)) {
-            self.share_a_value(nodes)?;
+            self.share_values(nodes)?;
         }
         Ok(())
     }
@@ -122,9 +122,11 @@ impl Deploy {
     }
 
     /// Checks that values are shared: the source changes, yet all return what the first one has loaded.
-    fn share_a_value(&self, nodes: &mut [Node]) -> anyhow::Result<()> {
-        for first in 0..nodes.len() {
-            let name = format!("shared-{}-{first}", self.version);
+    ///
+    /// Only a few of these reads come before the value has reached the tier, and must wait for it.
+    fn share_values(&self, nodes: &mut [Node]) -> anyhow::Result<()> {
+        for (round, first) in (0..nodes.len()).cycle().take(self.writes * nodes.len()).enumerate() {
+            let name = format!("shared-{}-{round}", self.version);
             let (source, read) = (self.folder.path().join(&name), format!("read {name}"));
             fs::write(&source, "1")?;
             nodes[first].ask(&read)?;

@@ -204,7 +204,7 @@ impl SecondTier {
         Some(FoundInTier { payload, life, copy_use, tags, inner, record, markers: seen })
     }
 
-    fn is_start(&self, marker: &str) -> bool {
+    pub(super) fn is_start(&self, marker: &str) -> bool {
         self.names.tag_of(marker).is_some_and(|tag| Reserved::Start.matches(tag))
     }
 
