@@ -180,6 +180,33 @@ fn an_add_that_a_full_server_refuses_for_another_reason_does_not_count() {
 }
 
 #[test]
+fn nor_does_it_count_together_with_refusals_from_before_the_last_message() {
+    on_both_servers(|| {
+        let Some(server) = Server::start() else { return };
+        let (writer, reader) = (replica(&server.url()), replica(&user(&server, READS)));
+        let until_idle = async || {
+            let reads = calls(&server, "xread");
+            until("both have been idle", async || calls(&server, "xread") > reads + 6).await;
+        };
+        run(async {
+            settle(&writer, &reader).await;
+            store(&reader, "row").await;
+            server.set("maxmemory", "1");
+            for _ in 0..10 {
+                assert!(server.command(&["SET", "other", "1"]).starts_with("-OOM"));
+            }
+            writer.invalidate_key("row").await.unwrap();
+            until("the message has arrived", async || !reader.contains_key("row").await).await;
+            until_idle().await;
+            assert!(server.command(&["XADD", "without-fields"]).starts_with("-ERR"));
+            until_idle().await;
+            let health = Monitor::of(&reader).health();
+            assert!(!health.contains("the server is full"), "{health}");
+        });
+    });
+}
+
+#[test]
 fn the_advised_rights_let_a_full_server_take_invalidations() {
     on_both_servers(|| {
         let Some(server) = Server::start() else { return };

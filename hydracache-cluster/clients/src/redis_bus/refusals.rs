@@ -30,7 +30,16 @@ pub(super) enum Writes {
     Unknown,
 }
 
-/// Tells from the server's count of refused `XADD`s whether a full server turns a writer away.
+/// How often a server has refused a command.
+#[derive(Debug, Default, Clone, Copy)]
+struct Refusals {
+    /// `XADD`, for any reason. A user who may only read raises this count too.
+    adds: u64,
+    /// Any command, for lack of memory.
+    for_memory: u64,
+}
+
+/// Tells from the server's [`Refusals`] whether a full server turns a writer away.
 ///
 /// A writer that may run a script is refused once, and then its message arrives. Any other keeps trying.
 #[derive(Debug, Default)]
@@ -39,22 +48,22 @@ pub(super) struct RefusedAdds(Mutex<LastProbe>);
 #[derive(Debug, Default)]
 struct LastProbe {
     highest_message: u64,
-    /// The count when a message had last arrived.
-    explained: u64,
+    /// The counts when a message had last arrived.
+    explained: Refusals,
 }
 
 impl RefusedAdds {
-    /// Whether the count has risen since the last message. `count` is `None` while the server is not full.
-    fn are_unexplained(&self, count: Option<u64>, highest_message: u64) -> bool {
+    /// Whether both counts have risen since the last message. They are `None` while the server is not full.
+    fn are_unexplained(&self, counts: Option<Refusals>, highest_message: u64) -> bool {
         let mut last = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let has_new_message = highest_message > last.highest_message;
         last.highest_message = last.highest_message.max(highest_message);
-        let Some(count) = count else { return false };
-        // A restart or `CONFIG RESETSTAT` lowers the count.
-        if has_new_message || count < last.explained {
-            last.explained = count;
+        let Some(now) = counts else { return false };
+        // A restart or `CONFIG RESETSTAT` lowers the counts.
+        if has_new_message || now.adds < last.explained.adds || now.for_memory < last.explained.for_memory {
+            last.explained = now;
         }
-        count > last.explained
+        now.adds > last.explained.adds && now.for_memory > last.explained.for_memory
     }
 }
 
@@ -117,15 +126,14 @@ impl Shared {
     /// Whether a writer is refused for lack of memory. A full server alone does not show that, because the
     /// writers may have the rights for a script even if this user does not.
     async fn is_too_full(&self, link: &Link, stats: &str) -> Result<bool, String> {
-        let mut count = None;
+        let mut counts = None;
         if is_full(link, stats).await? {
-            let counts = info(link, &["commandstats", "errorstats"]).await?;
+            let info = info(link, &["commandstats", "errorstats"]).await?;
             // Without the count, any writer may have been refused.
-            let Some(refused) = refused_adds(&counts) else { return Ok(true) };
-            // A user who may only read is refused too. Only a lack of memory raises both counts.
-            count = Some(refusals_for_memory(&counts).map_or(refused, |of_memory| of_memory.min(refused)));
+            let Some(adds) = refused_adds(&info) else { return Ok(true) };
+            counts = Some(Refusals { adds, for_memory: refusals_for_memory(&info).unwrap_or(adds) });
         }
-        Ok(self.refused_adds.are_unexplained(count, self.highest.load(Ordering::Relaxed)))
+        Ok(self.refused_adds.are_unexplained(counts, self.highest.load(Ordering::Relaxed)))
     }
 
     pub(super) fn is_too_old(&self) -> bool {
