@@ -51,26 +51,18 @@ async fn a_function_reads_its_source_afterwards_and_shares_the_value() {
     assert_eq!((row.version, again.version, all.source.loads()), (1, 1, 1));
 }
 
-/// A process of 0.1.34 does not read that marker. If claims named it, neither release would wait for the
-/// other.
+/// A write invalidates a start if it cannot know its row.
 #[tokio::test]
-async fn a_claim_does_not_depend_on_the_marker_of_a_start() {
+async fn nobody_waits_for_a_load_from_before_the_invalidation_of_a_start() {
     let all = Processes::new();
     let tagged = || CacheOptions::new().tag("desk:1");
     let mut hangs = Box::pin(all.hanging.cache.get_or_insert_with("key", tagged(), pending::<Row>));
     while all.tier.values() == 0 {
         assert!(futures_util::poll!(&mut hangs).is_pending());
     }
-    let start = ["default:t:%start:desk:".to_owned()];
-    assert!(all.tier.read(None, &start).await.unwrap().markers[0].is_some(), "the load has read it");
-    all.tier.change(&start, Duration::from_mins(1)).await.unwrap();
-
-    let mut call =
-        Box::pin(all.waiting.cache.get_or_insert_with("key", tagged(), || ready(all.source.row())));
-    while all.waiting.cache.tier_status().is_none_or(|tier| tier.waits == 0) {
-        assert!(futures_util::poll!(&mut call).is_pending(), "it has loaded beside the other process");
-        tokio::task::yield_now().await;
-    }
+    all.tier.change(&["default:t:%start:desk:".to_owned()], Duration::from_mins(1)).await.unwrap();
+    all.waiting.cache.get_or_insert_with("key", tagged(), || ready(all.source.row())).await.unwrap();
+    assert_eq!(all.waiting.cache.tier_status().unwrap().waits, 0);
 }
 
 #[tokio::test]

@@ -123,7 +123,7 @@ impl Deploy {
 
     /// Checks that values are shared: the source changes, yet all return what the first one has loaded.
     ///
-    /// Only a few of these reads come before the value has reached the tier, and must wait for it.
+    /// It takes many rounds, because few reads come early enough to wait for the claim of the first process.
     fn share_values(&self, nodes: &mut [Node]) -> anyhow::Result<()> {
         for (round, first) in (0..nodes.len()).cycle().take(self.writes * nodes.len()).enumerate() {
             let name = format!("shared-{}-{round}", self.version);

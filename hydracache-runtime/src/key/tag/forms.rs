@@ -51,7 +51,7 @@ fn shortened(tag: &str) -> String {
 pub(crate) fn all(tag: &str) -> impl Iterator<Item = Cow<'_, str>> {
     let stored = stored(tag);
     let plain = if has_escapes(&stored) { Some(Cow::Owned(plain(&stored).into_owned())) } else { None };
-    // Each write asks, and few tags have the comma of a value with parts.
+    // This runs in each write, and only a tag with a comma can have parts.
     let split = if has_byte(tag, b',') { split(tag) } else { None };
     iter::once(stored).chain(plain).chain(split.map(Cow::Owned))
 }

@@ -17,8 +17,8 @@ use crate::base::error::CacheResult;
 use crate::base::sync::Arc;
 use crate::base::time::clock::Tick;
 use crate::base::time::sleep::system_sleep;
-use crate::lease::{Marker, random_number};
-use crate::sharing::tier_storage::{Claim, Record, TierRead, Token};
+use crate::lease::random_number;
+use crate::sharing::tier_storage::{Claim, Record, Token};
 
 /// The time to live of a claim.
 const CLAIM_TTL: Duration = Duration::from_secs(10);
@@ -141,16 +141,6 @@ impl<'a> Wait<'a> {
 }
 
 impl SecondTier {
-    /// The markers that the claim of a load names, out of those that were read under `names`.
-    ///
-    /// Those of starts are left out, because 0.1.34 has none: in a rolling deploy, each process would take
-    /// over the claims of the other release. So after the invalidation of a start, a caller may wait for a
-    /// load whose value it then refuses.
-    pub(super) fn claimed_markers(&self, names: &[String], read: &TierRead) -> Vec<Option<Marker>> {
-        let all = names.iter().zip(&read.markers);
-        all.filter(|(name, _)| !self.is_start(name)).map(|(_, marker)| *marker).collect()
-    }
-
     /// Puts a claim in the place of a record. `None` if another process has replaced that one first.
     ///
     /// If the load serves no other key (`is_alone`), the claim gets a task that renews it. Otherwise it names

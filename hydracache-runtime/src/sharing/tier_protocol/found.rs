@@ -166,7 +166,7 @@ impl SecondTier {
             for name in declared {
                 let holds = match in_record.get(name) {
                     Some(marker) => current(name) == Some(*marker),
-                    None => self.is_start(name) || self.may_lack(name, current(name), declared),
+                    None => self.names.is_start(name) || self.may_lack(name, current(name), declared),
                 };
                 if !holds {
                     return None;
@@ -202,10 +202,6 @@ impl SecondTier {
             .flat_map(|(name, _)| self.names_of(name))
             .collect();
         Some(FoundInTier { payload, life, copy_use, tags, inner, record, markers: seen })
-    }
-
-    pub(super) fn is_start(&self, marker: &str) -> bool {
-        self.names.tag_of(marker).is_some_and(|tag| Reserved::Start.matches(tag))
     }
 
     /// The markers of the starts of the `seen` tags that the record lacks, as one of 0.1.34 does.

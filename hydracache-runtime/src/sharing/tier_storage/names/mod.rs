@@ -31,7 +31,7 @@ use crate::engine::{pause_tag, paused_by};
 use crate::invalidation::CacheInvalidation;
 use crate::key::tag::{Reserved, entities, implied, in_db, starts};
 use crate::key::{escape_into, in_all_versions, secret, stored, type_arguments, version_of, without_version};
-use crate::lease::NearCopies;
+use crate::lease::{Marker, NearCopies};
 
 /// The number of epochs.
 const EPOCHS: u64 = 16;
@@ -233,6 +233,20 @@ impl Names {
     /// The markers of the first segments of these tags.
     pub(crate) fn starts_of<'a>(&self, tags: impl Iterator<Item = &'a str>) -> Vec<String> {
         starts::of_tags(tags).iter().map(|start| self.tag(start.as_str())).collect()
+    }
+
+    /// Whether this is the name of such a marker.
+    pub(crate) fn is_start(&self, marker: &str) -> bool {
+        self.tag_of(marker).is_some_and(|tag| Reserved::Start.matches(tag))
+    }
+
+    /// Of the markers that a load has `read` under these `names`, those that its claim has.
+    ///
+    /// A start counts only once it was invalidated, because 0.1.34 reads no such marker. Otherwise each
+    /// process of a rolling deploy would take over the claims of the other release.
+    pub(crate) fn in_claim(&self, names: &[String], read: &[Option<Marker>]) -> Vec<Option<Marker>> {
+        let counts = |name: &str, marker: &Marker| marker.is_change() || !self.is_start(name);
+        names.iter().zip(read).map(|(name, marker)| marker.filter(|marker| counts(name, marker))).collect()
     }
 
     /// The marker that tells whether any start was ever invalidated. On the disk, that of one start cannot:

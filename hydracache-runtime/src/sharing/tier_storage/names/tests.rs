@@ -66,3 +66,18 @@ fn a_changed_marker_invalidates_what_changed_it() {
     }
     assert_eq!(names.invalidations_of("other:t:users"), []);
 }
+
+/// 0.1.34 reads the other markers in the same order, and so computes the same claim.
+#[test]
+fn a_claim_has_a_start_only_after_its_invalidation() {
+    let names = Names::new("cache");
+    let of_entry = names.of_entry("key", ["desk:1"].into_iter());
+    assert_eq!(
+        of_entry,
+        ["a", "n:key", "k:key", "t:desk:1", "t:%start:desk:"].map(|name| format!("cache:{name}"))
+    );
+    let mut read = [(); 5].map(|()| Some(Marker::created()));
+    assert_eq!(names.in_claim(&of_entry, &read), [&read[..4], &[None]].concat());
+    read[4] = Some(Marker::changed());
+    assert_eq!(names.in_claim(&of_entry, &read), read);
+}
