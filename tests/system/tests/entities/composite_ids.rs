@@ -45,7 +45,6 @@ fn best_cabin() -> Cabin {
 async fn repair(port: &str, number: u32) {}
 
 #[invalidates(tags = ["berths_of:{port}"])]
-#[allow(dead_code, reason = "the checks of `only` look for it")]
 fn add_berth(port: &str) {}
 
 #[invalidates(tags = [Tag::entity("berth", (port, number))])]
@@ -127,4 +126,27 @@ async fn another_process_invalidates_by_the_parts() {
         assert_eq!(pair.loads() - before, 3);
     })
     .await;
+}
+
+/// The step in `upgrading.md`.
+#[hydracache::test]
+async fn an_independent_caller_of_many_rows_outlasts_the_write_of_another_row() {
+    #[cached(only = ["berths_of:{port}"])]
+    fn all_berths(port: &str) -> Vec<Berth> {
+        (0..5_000).map(|number| Berth((port.to_owned(), number))).collect()
+    }
+    #[cached]
+    fn coarse(port: &str) -> usize {
+        all_berths(port).len()
+    }
+    #[cached(independent, tags = ["berths_of:{port}"])]
+    fn exact(port: &str) -> usize {
+        all_berths(port).len()
+    }
+
+    assert_eq!((coarse("Kiel"), exact("Kiel")), (5_000, 5_000));
+    repair("Oslo", 1).await;
+    assert_eq!((coarse::peek("Kiel"), exact::peek("Kiel")), (None, Some(5_000)));
+    add_berth("Kiel");
+    assert_eq!(exact::peek("Kiel"), None);
 }

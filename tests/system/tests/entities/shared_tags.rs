@@ -118,3 +118,40 @@ async fn it_does_so_in_another_process() {
     })
     .await;
 }
+
+/// The step in `upgrading.md`.
+#[hydracache::test]
+async fn an_untracked_row_passes_on_no_tenant() {
+    #[derive(Clone, HydraCacheEntity)]
+    #[hydracache(entity = "label")]
+    struct Label(#[hydracache(id)] u64, #[hydracache(untracked)] Parcel);
+    #[cached(tags = ["label:{id}"])]
+    fn label(id: u64) -> Label {
+        Label(id, Parcel { id, carrier: 1, van: 1 })
+    }
+    #[derive(Clone, HydraCacheEntity)]
+    #[hydracache(entity = "slip")]
+    struct Slip(#[hydracache(id)] u64, Parcel);
+    #[cached(tags = ["slip:{id}"])]
+    fn slip(id: u64) -> Slip {
+        Slip(id, Parcel { id, carrier: 1, van: 1 })
+    }
+
+    assert_eq!((label(1).1.carrier, slip(1).1.carrier), (1, 1));
+    Runtime::current().default_cache().invalidate_tag("tenant:1").await.unwrap();
+    assert!(label::peek(1).is_some() && slip::peek(1).is_none());
+}
+
+/// The step in `upgrading.md`.
+#[hydracache::test]
+async fn a_tag_of_a_read_reloads_only_that_read() {
+    #[cached(tags = ["parcel:{id}", "route:{id}"])]
+    fn routed(id: u64) -> Parcel {
+        Parcel { id, carrier: 1, van: id }
+    }
+
+    fill().await;
+    routed(1);
+    Runtime::current().default_cache().invalidate_tag("route:1").await.unwrap();
+    assert_eq!((cached(), routed::peek(1)), ([true; 4], None));
+}

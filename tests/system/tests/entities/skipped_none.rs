@@ -6,6 +6,8 @@ use std::sync::Mutex;
 
 use hydracache::prelude::*;
 
+use crate::on_tiers::{Pair, on_each_tier};
+
 #[cached(skip(user), none = "skip", ttl = "5m")]
 fn session(user: &Cell<Option<u64>>) -> Option<u64> {
     user.get()
@@ -102,4 +104,39 @@ async fn many_of_them_are_no_problem() {
 async fn a_caller_may_accept_it_and_plain_durations_still_add_up() {
     assert!(!tolerant(&Cell::new(None)) && !of_never_cached());
     assert_eq!((tolerant::peek(), of_never_cached::peek()), (Some(false), Some(false)));
+}
+
+#[hydracache::test]
+async fn an_error_that_is_made_of_it_is_not_stored() {
+    #[cached(skip(user), ttl = "5m", errors = "1m")]
+    fn signed_in(user: &Cell<Option<u64>>) -> Result<u64, &'static str> {
+        session(user).ok_or("no such session")
+    }
+
+    let user = Cell::new(None);
+    assert!(signed_in(&user).is_err());
+    user.set(Some(7));
+    assert_eq!(signed_in(&user), Ok(7));
+}
+
+#[tokio::test]
+async fn another_process_does_not_get_the_refusal_from_a_tier() {
+    #[cached(skip(pair), none = "skip", ttl = "5m")]
+    async fn holder(pair: &Pair) -> Option<u64> {
+        pair.rows().first().copied()
+    }
+    #[cached(skip(pair), ttl = "5m")]
+    async fn is_held(pair: &Pair) -> bool {
+        holder(pair).await.is_some()
+    }
+
+    on_each_tier(async |pair| {
+        assert!(!pair.call(0, is_held(pair)).await);
+        pair.rows.lock().unwrap().insert(7);
+        assert!(pair.call(1, is_held(pair)).await);
+        let before = pair.loads();
+        assert!(pair.call(0, is_held(pair)).await);
+        assert_eq!(pair.loads(), before, "the answer is shared");
+    })
+    .await;
 }
