@@ -43,6 +43,7 @@ fn transaction_with_a_key(world: &Arc<World>) {
     list.commit().fire();
 }
 
+#[allow(clippy::unnecessary_wraps, reason = "all readers have one signature")]
 fn single(world: &Arc<World>) -> Option<Row> {
     Some(world.load())
 }
