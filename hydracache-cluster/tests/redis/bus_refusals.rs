@@ -180,7 +180,7 @@ fn an_add_that_a_full_server_refuses_for_another_reason_does_not_count() {
 }
 
 #[test]
-fn nor_does_it_count_together_with_refusals_from_before_the_last_message() {
+fn refusals_for_memory_from_before_the_last_message_do_not_count() {
     on_both_servers(|| {
         let Some(server) = Server::start() else { return };
         let (writer, reader) = (replica(&server.url()), replica(&user(&server, READS)));

@@ -48,12 +48,12 @@ pub(super) struct RefusedAdds(Mutex<LastProbe>);
 #[derive(Debug, Default)]
 struct LastProbe {
     highest_message: u64,
-    /// The counts when a message had last arrived.
+    /// The counts when a message had last arrived through a full server.
     explained: Refusals,
 }
 
 impl RefusedAdds {
-    /// Whether both counts have risen since the last message. They are `None` while the server is not full.
+    /// Whether both counts are above the explained ones. They are `None` while the server is not full.
     fn are_unexplained(&self, counts: Option<Refusals>, highest_message: u64) -> bool {
         let mut last = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let has_new_message = highest_message > last.highest_message;
