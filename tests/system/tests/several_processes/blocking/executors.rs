@@ -41,6 +41,7 @@ fn in_each_executor(work: impl Fn() -> Work) {
     many.block_on(async { spawn_blocking(work()).await.unwrap() });
     LocalSet::new().block_on(&many, in_local_task(work()));
     Builder::new_current_thread().enable_all().build().unwrap().block_on(in_task(work()));
+    #[cfg(feature = "actix-web")]
     actix_web::rt::System::new().block_on(in_local_task(work()));
 }
 
