@@ -43,7 +43,7 @@ async fn a_commit_invalidates_and_writes_the_outbox() {
         conn.batch_execute("update stock set n = 1").await?;
         Ok::<_, Error>((stock(conn).await, stock::peek()))
     });
-    assert_eq!(written.await, Ok((1, Some(0))));
+    assert_eq!(written.await, Ok((1, None)), "the old row is hidden, and the new one is not cached");
     assert_eq!(stock(&mut conn).await, 1);
     assert_eq!(number(&mut conn, "select count(*) from hydracache_outbox where name = 'stock'").await, 1);
 }
