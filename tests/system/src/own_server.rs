@@ -14,12 +14,19 @@ use test_tools::wait::until;
 /// The user who runs a server in place of root, which the servers refuse.
 const NOBODY: u32 = 65_534;
 
+/// Unlike `KILL`, this lets PostgreSQL stop its other processes.
+const STOPS_POSTGRES: &str = "QUIT";
+
+/// The background job of a script ignores `QUIT`, and PgBouncer would inherit that.
+const STOPS_PGBOUNCER: &str = "KILL";
+
 /// Dropping it stops the server.
 #[derive(Debug)]
 pub struct OwnServer {
     /// The URL of its database `postgres`.
     pub url: String,
     process: Child,
+    signal: &'static str,
     _folder: TempDir,
 }
 
@@ -64,7 +71,7 @@ impl OwnServer {
         assert!(command(&initdb, &folder).args(settings).status().unwrap().success());
         let (mut server, port) = (command(&initdb.with_file_name("postgres"), &folder), free_port());
         server.args(["-D", "data", "-F", "-k", "", "-h", "127.0.0.1", "-p", &port.to_string()]);
-        Some(Self::start(server, port, folder).await)
+        Some(Self::start(server, port, folder, STOPS_POSTGRES).await)
     }
 
     /// A standby of this server that applies each commit after `delay`, such as `500ms`.
@@ -75,7 +82,7 @@ impl OwnServer {
         let (mut server, port) = (command(&backup.with_file_name("postgres"), &folder), free_port());
         server.args(["-D", "data", "-F", "-k", "", "-h", "127.0.0.1", "-p", &port.to_string()]);
         server.args(["-c", &format!("recovery_min_apply_delay={delay}")]);
-        Some(Self::start(server, port, folder).await)
+        Some(Self::start(server, port, folder, STOPS_POSTGRES).await)
     }
 
     /// A pooler in transaction mode in front of this server. It has one connection to it, because before
@@ -101,12 +108,12 @@ impl OwnServer {
         std::fs::write(folder.path().join("pgbouncer.ini"), settings).unwrap();
         let mut pooler = Command::new(program);
         pooler.arg(folder.path().join("pgbouncer.ini"));
-        Some(Self::start(pooler, port, folder).await)
+        Some(Self::start(pooler, port, folder, STOPS_PGBOUNCER).await)
     }
 
-    async fn start(mut command: Command, port: u16, folder: TempDir) -> Self {
+    async fn start(mut command: Command, port: u16, folder: TempDir, signal: &'static str) -> Self {
         let url = format!("postgres://postgres@127.0.0.1:{port}/postgres");
-        let server = Self { url, process: command.spawn().unwrap(), _folder: folder };
+        let server = Self { url, process: command.spawn().unwrap(), signal, _folder: folder };
         until("the server starts", async || PgConnection::connect(&server.url).await.is_ok()).await;
         server
     }
@@ -119,8 +126,8 @@ impl OwnServer {
 
 impl Drop for OwnServer {
     fn drop(&mut self) {
-        // Unlike `kill`, this lets PostgreSQL stop its other processes.
-        Command::new("sh").args(["-c", &format!("kill -QUIT {}", self.process.id())]).status().unwrap();
+        let kill = format!("kill -{} {}", self.signal, self.process.id());
+        Command::new("sh").args(["-c", &kill]).status().unwrap();
         self.process.wait().unwrap();
     }
 }
