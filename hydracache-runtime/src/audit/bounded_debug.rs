@@ -70,8 +70,10 @@ impl Writer<'_> {
         if self.bytes > self.bounds.bytes || self.pieces > self.bounds.pieces {
             return Err(fmt::Error);
         }
-        // Tests run this unoptimised, where `str::matches` would take most of their time.
-        for byte in piece.as_bytes() {
+        // Tests run this unoptimised, where an iterator costs a call for each byte.
+        let mut bytes = piece.as_bytes();
+        while let [byte, rest @ ..] = bytes {
+            bytes = rest;
             match byte {
                 b'(' | b'[' | b'{' => self.depth += 1,
                 b')' | b']' | b'}' => self.depth = self.depth.saturating_sub(1),
