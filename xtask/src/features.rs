@@ -50,8 +50,14 @@ fn selections(features: &BTreeMap<String, Vec<String>>) -> Vec<Vec<&str>> {
     let has_defaults = features.get("default").is_some_and(|defaults| !defaults.is_empty());
     let none = Vec::from_iter(has_defaults.then_some("--no-default-features"));
     let alone = features.keys().filter(|feature| has_defaults || *feature != "default");
-    let alone = alone.map(|feature| [&none[..], &["--features", feature]].concat());
+    let alone = alone.map(|feature| [&none[..], &["--features", completed(feature)]].concat());
     std::iter::once(none.clone()).chain(alone).collect()
+}
+
+/// The `r2d2` of Diesel 2.4 does not compile without its `std`, which its defaults enable. Our manifest
+/// cannot name that feature, because Diesel 2.3 lacks it.
+fn completed(feature: &str) -> &str {
+    if feature == "diesel-r2d2" { "diesel-r2d2,diesel/std" } else { feature }
 }
 
 #[cfg(test)]

@@ -48,7 +48,7 @@ impl Service {
         self.0.lock().unwrap().batch_execute(&[numbers, &tables].concat()).unwrap();
     }
 
-    /// Diesel has no commit hook, so this runs before each statement that may commit. The `SELECT` of
+    /// Diesel 2.3 has no commit hook, so this runs before each statement that may commit. The `SELECT` of
     /// `save_changes` comes after its commit.
     pub async fn call_before_commit(&self, hook: impl Fn() + Send + 'static) {
         self.0.lock().unwrap().set_instrumentation(move |event: InstrumentationEvent<'_>| {
