@@ -10,13 +10,10 @@ use toml_edit::DocumentMut;
 use crate::workspace::{self, output};
 
 /// The commit of the previous release. Rolling deploys start from it, and the workloads are compared with it.
-pub(crate) const PREVIOUS: &str = "ce2b1bb6";
+pub(crate) const PREVIOUS: &str = "567f9520";
 
 /// The package of the deployed program and of the workloads, in the workspace.
 pub(crate) const PROGRAMS: &str = "tests/compatibility";
-
-/// Where [`PREVIOUS`] and the commits before it have that package.
-pub(crate) const RELEASED_PROGRAMS: &str = "ui-tests/compatibility";
 
 /// The file that is written last. A directory proves nothing: the cache of a CI service deletes files, and
 /// keeps their directories.
@@ -35,9 +32,7 @@ pub(crate) fn ensure_history() -> anyhow::Result<()> {
 pub(crate) fn with_todays_programs(commit: &str) -> anyhow::Result<PathBuf> {
     let root = unpack(commit, &workspace::target()?.join("releases"))?;
     let from = workspace::root().join(PROGRAMS);
-    // The programs must replace the package that the workspace of the commit lists.
-    let released = root.join(RELEASED_PROGRAMS);
-    let to = if released.exists() { released } else { root.join(PROGRAMS) };
+    let to = root.join(PROGRAMS);
     fs::copy(from.join("Cargo.toml"), to.join("Cargo.toml"))?;
     for directory in ["src", "tests/workloads"] {
         copy_sources(&from.join(directory), &to.join(directory))?;

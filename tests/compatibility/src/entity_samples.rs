@@ -29,7 +29,6 @@ struct Plane {
     source: char,
 }
 
-// previous release: #[cached(name = "frozen.pilot", skip(source), when = id > 0)]
 #[cached(name = "frozen.pilot", skip(source), when = id > 0, only = [])]
 async fn pilot(source: char, id: u8) -> Pilot {
     Pilot { id, base: 1, source }
@@ -41,13 +40,11 @@ async fn badge(source: char) -> char {
 }
 
 /// It is absent in the samples.
-// previous release: #[cached(name = "frozen.recruit", skip(source), tags = ["pilot:{id}"])]
 #[cached(name = "frozen.recruit", skip(source), only = ["pilot:{id}"])]
 async fn recruit(source: char, id: u8) -> Option<Pilot> {
     (source != 'a').then_some(Pilot { id, base: 3, source })
 }
 
-// previous release: #[cached(name = "frozen.crew", skip(source), tags = ["flight:{flight}"])]
 #[cached(name = "frozen.crew", skip(source), only = ["flight:{flight}"])]
 async fn crew(source: char, flight: u8) -> Vec<Pilot> {
     vec![Pilot { id: 2, base: 2, source }]

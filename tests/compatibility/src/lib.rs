@@ -18,13 +18,5 @@ pub fn unique_name() -> String {
 
 /// The settings of a cache that writes samples, which other builds must be able to open.
 pub fn for_all_builds() -> hydracache::LocalBuilder {
-    /// The previous release lacks the setting, and always shares.
-    #[allow(dead_code, reason = "the method of the builder takes precedence where it exists")]
-    trait Fallback: Sized {
-        fn keep_across_builds(self, _: bool) -> Self {
-            self
-        }
-    }
-    impl Fallback for hydracache::LocalBuilder {}
     hydracache::HydraCache::local().keep_across_builds(true)
 }

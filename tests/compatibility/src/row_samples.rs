@@ -27,13 +27,11 @@ struct Dish {
     cook: Cook,
 }
 
-// previous release: #[cached(name = "frozen.cook", skip(source))]
 #[cached(name = "frozen.cook", skip(source), only = [])]
 async fn cook(source: char) -> Cook {
     Cook { id: 1, source }
 }
 
-// previous release: #[cached(name = "frozen.dish", skip(source))]
 #[cached(name = "frozen.dish", skip(source), only = [])]
 async fn dish(source: char) -> Dish {
     Dish { id: 1, cook: Cook { id: 1, source } }

@@ -8,7 +8,7 @@ use std::path::Path;
 
 use anyhow::{Context as _, bail, ensure};
 
-use crate::release::{PREVIOUS, PROGRAMS, RELEASED_PROGRAMS};
+use crate::release::{PREVIOUS, PROGRAMS};
 use crate::{history, workspace};
 
 /// The table of figures, in the package of the workloads.
@@ -23,7 +23,7 @@ pub(super) fn check() -> anyhow::Result<()> {
     if !history::is_available_for("the figures of the last release")? {
         return Ok(());
     }
-    let object = format!("{PREVIOUS}:{RELEASED_PROGRAMS}/{TABLE}");
+    let object = format!("{PREVIOUS}:{PROGRAMS}/{TABLE}");
     let mut show = workspace::command(Path::new("git"), &["show", &object]);
     let released = workspace::output(&mut show)?;
     let today = fs::read_to_string(workspace::root().join(PROGRAMS).join(TABLE))?;

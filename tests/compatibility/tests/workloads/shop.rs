@@ -121,7 +121,6 @@ style! { derived:
     #[hydracache(entity = "book", collection = "books")]
     struct Item(#[hydracache(id)] u64, Row);
     #[cached(skip(db), tags = ["book:{id}"])] id,
-    // previous release: #[cached(skip(db), tags = ["shelf:{shelf}"])] shelf,
     #[cached(skip(db), only = ["shelf:{shelf}"])] shelf,
     #[invalidates(tags = ["book:{change.id}", "shelf:{change.from}", "shelf:{change.to}"])] change
 }
