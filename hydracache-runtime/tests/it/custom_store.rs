@@ -2,6 +2,7 @@
 
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex};
+use std::thread::{self, ThreadId};
 
 use hydracache_runtime::{Displaced, Entry, HydraCache, KeyRef, Store, StoreKey, store_suite};
 
@@ -12,7 +13,12 @@ use crate::support::{plain, seconds, tagged};
 pub(crate) struct MapStore {
     map: Mutex<HashMap<StoreKey, Arc<Entry>>>,
     capacity: u64,
+    before_visit: Arc<Mutex<Option<Sweeper>>>,
 }
+
+/// A cache that is swept once, when this thread next visits the store.
+#[derive(Debug)]
+struct Sweeper(HydraCache, ThreadId);
 
 impl Default for MapStore {
     fn default() -> Self {
@@ -22,7 +28,7 @@ impl Default for MapStore {
 
 impl MapStore {
     fn new(capacity: u64) -> Self {
-        Self { map: Mutex::default(), capacity }
+        Self { map: Mutex::default(), capacity, before_visit: Arc::default() }
     }
 }
 
@@ -78,6 +84,11 @@ impl Store for MapStore {
     }
 
     fn visit(&self, each: &mut dyn FnMut(KeyRef<'_>, &Arc<Entry>)) {
+        let sweeper =
+            self.before_visit.lock().unwrap().take_if(|sweeper| sweeper.1 == thread::current().id());
+        if let Some(Sweeper(cache, _)) = sweeper {
+            cache.sweep();
+        }
         let all: Vec<_> =
             self.map.lock().unwrap().iter().map(|(key, entry)| (key.clone(), Arc::clone(entry))).collect();
         for (key, entry) in &all {
@@ -136,4 +147,15 @@ async fn a_custom_store_can_be_limited_by_bytes() {
     let diagnostics = cache.diagnostics().await;
     assert!((40_000..=50_000).contains(&diagnostics.weight), "{} bytes", diagnostics.weight);
     cache.put("large", vec![0_u8; 60_000], plain()).await.unwrap_err();
+}
+
+#[tokio::test]
+async fn a_prefix_counts_its_entries_although_the_sweeper_runs_before_its_search() {
+    let store = MapStore::default();
+    let before_visit = Arc::clone(&store.before_visit);
+    let cache = HydraCache::local().store(store).build();
+    cache.typed::<u8>("v").put("k", 1, plain()).await.unwrap();
+    *before_visit.lock().unwrap() = Some(Sweeper(cache.clone(), thread::current().id()));
+    assert_eq!(cache.invalidate_prefix("v").await.unwrap(), 1);
+    assert!(before_visit.lock().unwrap().is_none(), "the sweeper has not run");
 }

@@ -214,16 +214,13 @@ impl Engine {
     /// entries. Ignores a `:` at the end of the prefix. O(entries).
     ///
     /// A prefix without `:` is also invalidated as a namespace. That alone is not enough, because entries
-    /// stored under raw keys carry no namespace.
+    /// stored under raw keys carry no namespace. Namespaces come after the search, or the sweeper could remove
+    /// their entries before they are counted.
     ///
     /// The flight table is updated before the store is searched. So a load that was stored before that is
     /// found in the store, and a load that returns later is not stored.
     pub(crate) fn invalidate_prefix(&self, prefix: &str, by: Initiator<'_>) -> u64 {
         let prefix = &*stored::of(whole_segments(prefix));
-        // A value from a second tier may know only the digests of these keys, which no prefix matches.
-        if self.digest_tag(prefix.into()).is_some() {
-            self.invalidate_namespace(name_prefix(prefix), by);
-        }
         // The search removes one entry after the other. A load that begins meanwhile must not store what it
         // makes of an entry that is still there.
         let _atomic =
@@ -232,6 +229,10 @@ impl Engine {
         self.tally.direct.increment(Count::PrefixInvalidation);
         let removed = self.invalidate_one_prefix(prefix, by)
             + in_other_versions(prefix).map(|other| self.invalidate_one_prefix(&other, by)).sum::<u64>();
+        // A value from a second tier may know only the digests of these keys, which no prefix matches.
+        if self.digest_tag(prefix.into()).is_some() {
+            self.invalidate_namespace(name_prefix(prefix), by);
+        }
         self.record_invalidation(Scope::Prefix, prefix.into(), Some(removed), by);
         removed
     }
@@ -239,9 +240,6 @@ impl Engine {
     /// Invalidates a prefix in one version of its function. Returns the number of removed entries.
     fn invalidate_one_prefix(&self, prefix: &str, by: Initiator<'_>) -> u64 {
         let seq = self.validity.next_seq();
-        if !prefix.contains(':') {
-            self.validity.invalidate_namespace(prefix);
-        }
         let covers = |key: &str| covers(prefix, key);
         // Running loads are stopped before the search, or one could store its value behind it.
         for shard in self.flights.all() {
@@ -259,6 +257,9 @@ impl Engine {
                 }
             }
         });
+        if !prefix.contains(':') {
+            self.validity.invalidate_namespace(prefix);
+        }
         self.emit_now(CacheEventKind::PrefixInvalidated, by, || Parts::prefix(prefix));
         // Some stores delay evictions until they are asked for them.
         let mut displaced = Displaced::default();
