@@ -4,7 +4,7 @@ pub(crate) mod coverage;
 mod job;
 mod parts;
 
-use std::time::{Duration, Instant};
+use std::time::{Duration, Instant, UNIX_EPOCH};
 
 use anyhow::ensure;
 
@@ -15,6 +15,9 @@ use parts::{PARTS, Part};
 
 /// The environment variable that selects jobs by a part of their description.
 const ONLY: &str = "HYDRACACHE_SOAK_ONLY";
+
+/// proptest reads it. Outside the soak, `.cargo/config.toml` gives it a fixed value.
+const SEED: &str = "PROPTEST_RNG_SEED";
 
 pub(crate) fn part_names() -> Vec<&'static str> {
     PARTS.iter().map(|part| part.name).collect()
@@ -38,11 +41,14 @@ pub(crate) fn run(names: &[String], times: u32) -> anyhow::Result<()> {
     let jobs: Vec<_> = jobs.filter(|(_, job)| job.description().contains(&only)).collect();
     ensure!(!jobs.is_empty(), "{ONLY}: no job of these parts has `{only}` in its description");
 
+    let seed = UNIX_EPOCH.elapsed()?.as_secs();
+    println!("=== to repeat a property test, run it with {SEED}={seed}");
     let (mut lines, mut failed, mut servers) = (Vec::new(), 0, None);
     for (part, job) in jobs {
         println!("=== {}: {}", part.name, job.description());
         let started = Instant::now();
-        let result = run_job(part, &job, &mut servers).inspect_err(|error| eprintln!("error: {error:#}"));
+        let result =
+            run_job(part, &job, seed, &mut servers).inspect_err(|error| eprintln!("error: {error:#}"));
         failed += usize::from(result.is_err());
         lines.push(line(part.name, &job, result.is_ok(), started.elapsed()));
     }
@@ -52,8 +58,9 @@ pub(crate) fn run(names: &[String], times: u32) -> anyhow::Result<()> {
 }
 
 /// The first job that needs servers starts them.
-fn run_job(part: &Part, job: &Job, servers: &mut Option<Servers>) -> anyhow::Result<()> {
+fn run_job(part: &Part, job: &Job, seed: u64, servers: &mut Option<Servers>) -> anyhow::Result<()> {
     let mut command = job.command()?;
+    command.env(SEED, seed.to_string());
     if part.needs_servers {
         if servers.is_none() {
             *servers = Some(Servers::start()?);

@@ -66,6 +66,16 @@ const ENGINE: &[Job] = &[
     Job::tests("behaviour over the other stores", "it", &["::other_stores::"]),
     Job::tests("random histories", "it", &["history"]).count("HYDRACACHE_HISTORIES", 2_000),
     Job::tests("random faults of a bus", "it", &["bus_random"]).count("HYDRACACHE_BUS_ROUNDS", 1_000),
+    Job::tests(
+        "properties of events, bytes and keys",
+        "it",
+        &["events_of_loads::", "invalid_bytes::", "key_text::"],
+    ),
+    Job::tests(
+        "properties of private parts",
+        "hydracache_runtime",
+        &["key::", "write_targets::", "by_target::", "bus::frame::", "bus::positions::", "disk::"],
+    ),
     Job::tests("nested reads", "it", &["nested::race::"]).count("HYDRACACHE_NESTED_READS", 1_000_000),
     Job::tests("audited hits", "it", &["audit::race::", "audit::habits::sums"])
         .count("HYDRACACHE_AUDITED_HITS", 100_000),

@@ -5,7 +5,6 @@ use std::ffi::CString;
 
 use proptest::prelude::*;
 use proptest::sample::select;
-use proptest::test_runner::RngSeed;
 
 use super::*;
 use crate::key::percent::with_plain_separators;
@@ -119,7 +118,7 @@ fn key_of(one: impl KeySegment, separator: &str, other: impl KeySegment) -> KeyB
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 200, max_shrink_iters: 200, rng_seed: RngSeed::Fixed(1), failure_persistence: None, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig { cases: 200, max_shrink_iters: 200, failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
     fn different_arguments_give_different_keys((separators, values) in templates_and_values()) {

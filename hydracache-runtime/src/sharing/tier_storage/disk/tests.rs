@@ -3,7 +3,6 @@ use std::sync::mpsc::{Receiver, channel};
 
 use proptest::collection::vec;
 use proptest::prelude::*;
-use proptest::test_runner::RngSeed;
 use tempfile::TempDir;
 
 use super::changes::{read_record, write_record};
@@ -56,7 +55,7 @@ fn lease(tier: &DiskTier) -> crate::NearLease {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(1), failure_persistence: None, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
     fn a_cut_or_changed_value_file_is_refused(name: String, record: Vec<u8>, at: usize, flipped in 1..=u8::MAX) {
