@@ -42,6 +42,18 @@ fn simulate(test: impl Future<Output = ()>) {
     tokio.block_on(test);
 }
 
+/// The time of a source that is slower than its callers.
+const SLOW: Duration = Duration::from_secs(3);
+
+/// Starts 100 calls, one each second, whose callers give up after 2 s. Returns how many succeed.
+async fn served_of_100_hasty_callers<T, E>(call: impl AsyncFn() -> Result<T, E>) -> usize {
+    let callers = (0..100).map(async |second| {
+        sleep(second * (SECOND + SECOND / 100)).await;
+        matches!(timeout(2 * SECOND, call()).await, Ok(Ok(_)))
+    });
+    join_all(callers).await.into_iter().filter(|is_served| *is_served).count()
+}
+
 #[derive(Clone)]
 struct Tokens {
     access: String,
@@ -49,6 +61,7 @@ struct Tokens {
 }
 
 static EXCHANGES: AtomicU64 = AtomicU64::new(0);
+static EXCHANGE_SECONDS: AtomicU64 = AtomicU64::new(70);
 static PROVIDER_IS_DOWN: AtomicBool = AtomicBool::new(false);
 static FAILED_EXCHANGES: AtomicU64 = AtomicU64::new(0);
 
@@ -60,7 +73,7 @@ async fn exchange(refresh_token: &str) -> Result<Tokens, Error> {
     }
     let number = EXCHANGES.fetch_add(1, SeqCst);
     assert_eq!(refresh_token.len() as u64, number, "a token was used twice or lost");
-    sleep(70 * SECOND).await;
+    sleep(Duration::from_secs(EXCHANGE_SECONDS.load(SeqCst))).await;
     Ok(Tokens { access: number.to_string(), refresh: format!("{refresh_token}x") })
 }
 
@@ -71,6 +84,7 @@ static REFRESH_TOKEN: Mutex<String> = Mutex::const_new(String::new());
     stale_while_revalidate = "9m",
     retry_after = "10s",
     errors = "10s",
+    adopt = true,
     hedge = false,
     audit = false,
     memory_only
@@ -121,6 +135,14 @@ fn no_refresh_token_is_sent_twice_or_lost_and_a_valid_token_outlasts_an_outage()
         sleep(10 * SECOND).await;
         access_token().await.unwrap();
     });
+    simulate(async {
+        EXCHANGE_SECONDS.store(SLOW.as_secs(), SeqCst);
+        let before = EXCHANGES.load(SeqCst);
+        assert_eq!(
+            (served_of_100_hasty_callers(access_token).await, EXCHANGES.load(SeqCst) - before),
+            (99, 1)
+        );
+    });
 }
 
 #[derive(Clone)]
@@ -135,6 +157,9 @@ static DOWNLOADS: AtomicU64 = AtomicU64::new(0);
 async fn conditional_get(url: &str, known: Option<Page>) -> Result<Page, Error> {
     REQUESTS.fetch_add(1, SeqCst);
     DOWNLOADS.fetch_add(known.is_none().into(), SeqCst);
+    if url == "/slow" {
+        sleep(SLOW).await;
+    }
     let max_age = if url == "/max-age=0" { Duration::ZERO } else { 55 * SECOND };
     Ok(Page { max_age, no_store: url == "/no-store" })
 }
@@ -145,7 +170,7 @@ async fn previous(url: &str) -> Option<Page> {
     None
 }
 
-#[cached(ttl = |page| page.max_age, unless = |page| page.no_store || page.max_age.is_zero())]
+#[cached(ttl = |page| page.max_age, unless = |page| page.no_store || page.max_age.is_zero(), adopt = "clone")]
 async fn page(url: &str) -> Result<Page, Error> {
     let known = untracked(previous::find(url)).await.flatten();
     let page = conditional_get(url, known).await?;
@@ -166,6 +191,11 @@ fn an_expired_page_is_revalidated() {
         assert_eq!(Runtime::current().problems(), [""; 0]);
     });
     a_caller_expires_with_the_page_unless_it_opts_out();
+    simulate(async {
+        DOWNLOADS.store(0, SeqCst);
+        let served = served_of_100_hasty_callers(async || page("/slow").await).await;
+        assert_eq!((served, page::stats().loads, DOWNLOADS.load(SeqCst)), (98, 2, 1));
+    });
 }
 
 /// No test of its own, because it shares the counters of requests.
@@ -189,8 +219,8 @@ fn a_caller_expires_with_the_page_unless_it_opts_out() {
     });
 }
 
-async fn run_pull(_image: &str) -> Result<(), PullError> {
-    sleep(100 * SECOND).await;
+async fn run_pull(image: &str) -> Result<(), PullError> {
+    sleep(if image == "small" { SLOW } else { 100 * SECOND }).await;
     Ok(())
 }
 
@@ -214,11 +244,19 @@ fn a_slow_command_runs_once_and_is_reused_after_its_end() {
     });
 }
 
+#[test]
+fn a_command_that_is_slower_than_its_callers_still_serves_most_of_them() {
+    simulate(async {
+        let served = served_of_100_hasty_callers(async || pull("small").await).await;
+        assert_eq!((served, pull::stats().loads), (87, 13));
+    });
+}
+
 /// Zero while the server is down.
 static VERSION: AtomicU64 = AtomicU64::new(1);
 
 async fn download_settings() -> Result<u64, Error> {
-    sleep(SECOND).await;
+    sleep(SLOW).await;
     match VERSION.load(SeqCst) {
         0 => Err(Arc::new(std::io::ErrorKind::ConnectionRefused.into())),
         version => Ok(version),
@@ -241,6 +279,7 @@ async fn keep_warm() {
 fn a_warm_value_never_makes_a_caller_wait() {
     simulate(async {
         tokio::spawn(keep_warm());
+        assert_eq!(served_of_100_hasty_callers(settings).await, 99);
         for (version, expected) in [(2, 2), (0, 2), (0, 2), (3, 3)] {
             VERSION.store(version, SeqCst);
             sleep(97 * SECOND).await;
@@ -295,6 +334,10 @@ fn the_refresh_token_of_a_user_is_sent_once_within_30_seconds() {
         sleep(26 * SECOND).await;
         tab("nested").await.unwrap();
         assert_eq!(SENT.swap(0, SeqCst), 1, "30 s later");
+
+        // It is sent again after each 30 s, and takes 5 s. The callers of the first 3 s give up.
+        let served = served_of_100_hasty_callers(async || tab("hasty").await).await;
+        assert_eq!((served, SENT.swap(0, SeqCst)), (88, 4), "callers that give up");
     });
 }
 

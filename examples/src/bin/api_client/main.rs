@@ -73,6 +73,7 @@ fn main() -> Result<()> {
     for (name, fault) in [("500", LoginIsDown), ("silence", LoginIsSilent)] {
         play(async |scene| due_dated_token(scene, name, fault).await)?;
     }
+    play(dated_token_of_a_slow_provider)?;
     play(token_that_is_about_to_expire)?;
 
     play(async |scene| changed_keys(scene, "new", &[Some("old"), Some("new")], "new").await)?;
@@ -244,6 +245,13 @@ async fn dated_token(scene: &Scene) -> Result<()> {
     scene.upstream.data().expires_in = Some(55);
     let has_token = async |_| scene.client.dated_token().await.is_ok();
     scene.report("logins: a token expires after 55 s", "token", PATIENT, has_token).await;
+    Ok(())
+}
+
+async fn dated_token_of_a_slow_provider(scene: &Scene) -> Result<()> {
+    scene.after(Duration::ZERO, Slow).await;
+    let has_token = async |_| scene.client.dated_token().await.is_ok();
+    scene.report("logins: they take 3 s, callers wait 2 s", "token", IMPATIENT, has_token).await;
     Ok(())
 }
 
