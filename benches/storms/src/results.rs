@@ -8,7 +8,8 @@ use anyhow::Context as _;
 use crate::forms::Form;
 use crate::many_keys::cell::{HANG, PAUSE, SLOW_TAIL, SLOWER, Situation};
 use crate::one_key::cell::{Crowd, LONG_DEADLINE, Storm};
-use crate::{many_keys, one_key};
+use crate::writes::cell::{Caching, Pool, Weather};
+use crate::{many_keys, one_key, writes};
 
 const BEGIN: &str = "<!-- begin: written by `cargo run -p hydracache-storms -- --write` -->";
 const END: &str = "<!-- end -->";
@@ -38,9 +39,19 @@ const MANY_KEYS: [(&str, Situation, Form); 7] = [
     ("the same with `adopt = true`", SLOW_TAIL, Form::Adopted),
 ];
 
+const WRITES: [(&str, Weather, Pool); 7] = [
+    ("one write takes 1 s; a roomy pool", Weather::SlowWrite, Pool::Roomy),
+    ("the same with a tight pool", Weather::SlowWrite, Pool::Tight),
+    ("one write is cancelled; a roomy pool", Weather::CancelledWrite, Pool::Roomy),
+    ("the same with a tight pool", Weather::CancelledWrite, Pool::Tight),
+    ("20 more writes a second for 10 s; a roomy pool", Weather::Stream, Pool::Roomy),
+    ("the same with a tight pool", Weather::Stream, Pool::Tight),
+    ("those writes beside nested pages; a roomy pool", Weather::NestedPage, Pool::Roomy),
+];
+
 /// The tables in the order of the page, in Markdown.
-pub(crate) fn tables() -> [String; 2] {
-    [one_key_table(), many_keys_table()]
+pub(crate) fn tables() -> [String; 3] {
+    [one_key_table(), many_keys_table(), writes_table()]
 }
 
 fn one_key_table() -> String {
@@ -80,6 +91,27 @@ fn many_keys_table() -> String {
     lines.join("\n")
 }
 
+fn writes_table() -> String {
+    let mut lines = vec![
+        "| | calls | failed | stale | queries | normal after | moka: failed | stale | queries | no cache: failed |"
+            .to_owned(),
+        "|---|--:|--:|--:|--:|--:|--:|--:|--:|--:|".to_owned(),
+    ];
+    for (caption, weather, pool) in WRITES {
+        let [ours, moka, no_cache] = [Caching::HydraCache, Caching::Moka, Caching::NoCache].map(|caching| {
+            writes::simulation::simulate(writes::cell::Cell::new(weather, pool).with(caching))
+        });
+        let [of_ours, of_moka] =
+            [&ours, &moka].map(|one| format!("{} | {} | {}", one.failed, one.stale, one.queries));
+        let normal_after = ours.normal_after.as_secs();
+        lines.push(format!(
+            "| {caption} | {} | {of_ours} | {normal_after} s | {of_moka} | {} |",
+            ours.calls, no_cache.failed
+        ));
+    }
+    lines.join("\n")
+}
+
 pub(crate) fn write() -> anyhow::Result<()> {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../results.md");
     let shown = path.display();
@@ -107,12 +139,12 @@ mod tests {
     #[test]
     fn only_the_tables_of_the_results_are_replaced() {
         let results = include_str!("../../results.md");
-        let tables = ["| first |", "| second |"].map(str::to_owned);
+        let tables = ["| first |", "| second |", "| third |"].map(str::to_owned);
         let new = replaced(results, &tables).expect("the results have the markers");
         assert!(
             new.contains("### A call, by its arguments") && tables.iter().all(|table| new.contains(table))
         );
-        for caption in [ONE_KEY[0].0, MANY_KEYS[0].0] {
+        for caption in [ONE_KEY[0].0, MANY_KEYS[0].0, WRITES[0].0] {
             assert!(!new.contains(caption) && results.contains(caption));
         }
     }

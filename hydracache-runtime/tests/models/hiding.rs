@@ -2,6 +2,7 @@
 
 use std::convert::Infallible;
 use std::sync::Arc;
+use std::time::Duration;
 
 use hydracache_runtime::codegen::{CacheChoice, Guard, pending_tag};
 use hydracache_runtime::{CacheInvalidation, CacheOptions, CommitList, Eviction, HydraCache, Runtime};
@@ -103,6 +104,44 @@ fn across_caches() {
     join([world.spawn(annotated), world.spawn(reader.clone()), world.spawn(reader)]);
 }
 
+/// A second target replaces the window of the list, after its transaction has committed.
+fn list_that_grows(world: &Arc<World>) {
+    let list = CommitList::new();
+    for (at, key) in [world.key(), "other".to_owned()].into_iter().enumerate() {
+        list.add(&world.cache, CacheInvalidation::Key(key));
+        if at == 0 {
+            commit(world);
+        }
+    }
+    list.commit().fire();
+}
+
+/// A call ignores the write that begins after it, but not the one from before it.
+fn two_writes() {
+    let world = World::new(Entrance::Typed, Eviction::default());
+    world.load();
+    let reader = |world: &Arc<World>| (0..2).for_each(|_| world.ask(|_| single(world)));
+    join([world.spawn(annotated), world.spawn(annotated), world.spawn(reader), world.spawn(reader)]);
+}
+
+/// Each load ends late, so the gate has only one place. Nobody else moves the clock, so a waiter that gets no
+/// place and is not woken is a deadlock.
+fn at_a_narrow_gate() {
+    let world = World::with(Entrance::Typed, |cache| cache.max_extra_loads(1));
+    let read = |world: &Arc<World>, key: &str, millis: u64| {
+        let load = || async {
+            let row = world.slow_read().await;
+            world.clock.advance(Duration::from_millis(millis));
+            row
+        };
+        world.ask(|_| block_on(world.cache.get_or_insert_with(key, World::tags(), load)).ok());
+    };
+    let keys = ["one", "two", "three"];
+    keys.iter().for_each(|key| read(&world, key, 1));
+    let readers = keys.map(|key| world.spawn(move |world| (0..2).for_each(|_| read(world, key, 50))));
+    join(readers.into_iter().chain([world.spawn(annotated), world.spawn(annotated)]));
+}
+
 hold! {
     a_hit_is_not_older_than_a_commit: race(Entrance::Function, true, annotated, single);
     nor_is_a_joined_load: race(Entrance::Typed, false, annotated, single);
@@ -112,6 +151,9 @@ hold! {
     nor_is_one_in_another_cache: across_caches;
     nor_is_a_bulk_call: race(Entrance::Typed, true, annotated, bulk);
     nor_is_a_read_after_a_cancelled_write: race(Entrance::Typed, true, cancelled, single);
+    nor_is_a_read_between_two_writes: two_writes;
+    nor_is_a_read_while_a_window_is_replaced: race(Entrance::Typed, true, list_that_grows, single);
+    nor_is_a_call_that_has_waited_at_the_gate: at_a_narrow_gate;
 }
 
 notice! {
@@ -122,4 +164,6 @@ notice! {
     an_outer_value_that_is_shown: OuterValueIsNotHidden, across_caches;
     a_bulk_call_that_takes_a_hidden_value: MissTakesHidden, race(Entrance::Typed, true, annotated, bulk);
     a_cancelled_write_that_shows_early: CancelledWriteShowsEarly, race(Entrance::Typed, true, cancelled, without_loader);
+    a_replaced_window_that_counts_as_new: ReplacedWindowIsNew, race(Entrance::Typed, true, list_that_grows, single);
+    a_gated_call_that_ignores_an_earlier_write: MissTakesHidden, at_a_narrow_gate;
 }

@@ -7,7 +7,7 @@ use std::task::Poll;
 use std::{future, pin};
 
 use hydracache_runtime::testing::ManualClock;
-use hydracache_runtime::{CacheOptions, Eviction, HydraCache, TypedCache};
+use hydracache_runtime::{CacheOptions, Eviction, HydraCache, LocalBuilder, TypedCache};
 use shuttle::future::{block_on, yield_now};
 use shuttle::sync::atomic::{AtomicU64, Ordering};
 use shuttle::thread::{self, JoinHandle};
@@ -63,8 +63,12 @@ pub(crate) struct World {
 
 impl World {
     pub(crate) fn new(entrance: Entrance, eviction: Eviction) -> Arc<Self> {
+        Self::with(entrance, |cache| cache.eviction(eviction))
+    }
+
+    pub(crate) fn with(entrance: Entrance, change: impl FnOnce(LocalBuilder) -> LocalBuilder) -> Arc<Self> {
         let clock = ManualClock::new();
-        let settings = HydraCache::local().max_capacity(64).eviction(eviction).enable_access_events(true);
+        let settings = change(HydraCache::local().max_capacity(64).enable_access_events(true));
         let cache = settings.clock(clock.clone()).build();
         let door = match entrance {
             Entrance::Typed => Door::Typed(cache.typed("rows")),

@@ -85,7 +85,17 @@ fn every_bug_has_a_test() {
             | PlantedBug::LateWaiterTakesProvisional => lag::COVERED.contains(&bug),
             // The race of processes in `hydracache/tests/disk` detects it.
             PlantedBug::DiskKeepsRemovedMarkers
-            // The races in `hydracache/tests/running_writes.rs` detect these.
+            // The races and simulations in `hydracache/tests/running_writes` detect these.
+            | PlantedBug::DisturbedCallKeepsWaiting
+            | PlantedBug::NoLoadIsSpoiled
+            | PlantedBug::GateNeverCloses
+            | PlantedBug::MissOvertakesQueue
+            | PlantedBug::CrowdedLoadIsUsual
+            | PlantedBug::GateNeverGivesUp
+            | PlantedBug::LaterWriteHidesFromWaiter
+            | PlantedBug::WritesShareNoLoad
+            | PlantedBug::WriteTakesAnswerOfOtherWrite
+            | PlantedBug::LateWaiterIgnoresDeadline
             | PlantedBug::NothingIsHidden
             | PlantedBug::WindowKeepsCheckpoint
             | PlantedBug::CancelledWriteShowsEarly
@@ -98,6 +108,7 @@ fn every_bug_has_a_test() {
             | PlantedBug::LogEndAfterCheck
             | PlantedBug::WindowClosesEarly
             | PlantedBug::ShownAfterRemoval
+            | PlantedBug::ReplacedWindowIsNew
             | PlantedBug::SilentConcurrentLoad
             | PlantedBug::WaiterFollowsEarlierLoad
             | PlantedBug::SilentEndOfTurn

@@ -1,4 +1,4 @@
-//! A running write hides its targets. `tests/running_writes.rs` checks that with threads.
+//! A running write hides its targets. `tests/running_writes` checks that with threads.
 
 use std::future::pending;
 use std::pin::pin;

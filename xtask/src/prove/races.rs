@@ -31,7 +31,7 @@ pub(super) const RACES: &[Race] = &[
         promise: "In one process, no read is older than a commit, even while its write is still running.",
         how: "Threads make blocking, async, nested and bulk calls, while a write commits and then returns or is cancelled.",
         program: "running_writes",
-        filter: "",
+        filter: "races::",
         count: ("HYDRACACHE_RUNNING_WRITES", "10000"),
     },
     Race {

@@ -144,4 +144,26 @@ crate::__planted_bugs! {
     WaiterTakesHidden,
     /// A read returns an entry that a write has removed between the look-up and the check of the windows.
     ShownAfterRemoval,
+    /// A call that a write disturbs waits for the end of a load that it will refuse.
+    DisturbedCallKeepsWaiting,
+    /// The waiters of a load do not learn that a write reaches what it has read.
+    NoLoadIsSpoiled,
+    /// Late loads do not limit the loads that a write causes.
+    GateNeverCloses,
+    /// An ordinary miss loads although calls wait at the gate.
+    MissOvertakesQueue,
+    /// The time of a load in a full pool becomes the usual time.
+    CrowdedLoadIsUsual,
+    /// Calls keep waiting at the gate although no load ends.
+    GateNeverGivesUp,
+    /// A write hides its targets from the calls that were waiting before it began.
+    LaterWriteHidesFromWaiter,
+    /// A window that replaces another counts as that of a new write.
+    ReplacedWindowIsNew,
+    /// Calls inside different writes never wait for each other's load.
+    WritesShareNoLoad,
+    /// A call inside a write takes an answer that the load of another write has not stored.
+    WriteTakesAnswerOfOtherWrite,
+    /// A caller takes a value from a load that it has joined after the deadline of that value.
+    LateWaiterIgnoresDeadline,
 }

@@ -29,6 +29,9 @@ impl Engine {
             let Next::Load(reason, _) = schedule::next(&Loads::NONE, &request.caller, now) else {
                 unreachable!("there is nothing to wait for")
             };
+            if request.waits_for_pass(reason) {
+                return ControlFlow::Break(FlightStart::NeedsPass);
+            }
             return ControlFlow::Continue(Start { reason, first_beside: None, permit: None, surplus: None });
         };
         let mut caller = request.caller_in(slot, claim);
@@ -57,6 +60,7 @@ impl Engine {
             }
         }
         ControlFlow::Break(match next {
+            Next::Load(reason, _) if request.waits_for_pass(reason) => FlightStart::NeedsPass,
             Next::Load(reason, surplus) => {
                 // In the other modes the call would load anyway, so its load is no hedge and replaces none.
                 let is_shared = request.mode == LoadMode::Shared;
@@ -155,6 +159,12 @@ impl Engine {
 }
 
 impl FlightRequest {
+    /// Whether the caller must pass the gate before it loads for this `reason`. Hedges and turns have their
+    /// own limits.
+    fn waits_for_pass(&self, reason: Reason) -> bool {
+        self.needs_pass && reason == Reason::NoUsableLoad
+    }
+
     /// Whether the node that this caller answers may be the one that `load` waits for.
     fn is_awaited_by(&self, load: &Claim) -> bool {
         load.asks_owner && self.answers_peer

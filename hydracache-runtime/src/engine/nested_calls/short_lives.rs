@@ -68,7 +68,8 @@ impl Claim {
         }
     }
 
-    pub(in crate::engine) fn counters_or_direct(&self) -> &Counters {
+    #[inline]
+    pub(crate) fn counters_or_direct(&self) -> &Counters {
         self.counters.as_ref().unwrap_or(&self.engine.tally.direct)
     }
 }

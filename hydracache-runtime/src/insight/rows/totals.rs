@@ -15,6 +15,8 @@ pub(crate) struct Totals {
     pub(crate) misses: u64,
     /// Misses that a second tier has answered.
     pub(crate) tier_hits: u64,
+    /// Calls that waited at the gate of their function.
+    pub(crate) gate_waits: u64,
     /// How often the source was read.
     pub(crate) loads: u64,
     /// The loads that `choose_source` has sent to the primary.
@@ -71,6 +73,7 @@ impl Totals {
             // A call that bypasses the cache reads the source as well.
             loads: stats.loads + stats.bypassed,
             tier_hits: stats.tier_hits,
+            gate_waits: stats.gate_waits,
             primary_loads: stats.primary_loads,
             bulk_queries: stats.bulk_queries,
             bulk_keys: stats.bulk_keys,
@@ -106,6 +109,7 @@ impl Totals {
             hits: each(self.hits, other.hits),
             misses: each(self.misses, other.misses),
             tier_hits: each(self.tier_hits, other.tier_hits),
+            gate_waits: each(self.gate_waits, other.gate_waits),
             loads: each(self.loads, other.loads),
             primary_loads: each(self.primary_loads, other.primary_loads),
             bulk_queries: each(self.bulk_queries, other.bulk_queries),

@@ -8,6 +8,7 @@ mod blocking;
 mod cluster;
 mod fleet;
 mod frozen;
+mod gate;
 mod gauges;
 mod incidents;
 mod kinds_of_values;

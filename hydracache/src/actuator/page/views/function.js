@@ -1,7 +1,7 @@
 //! One function: why it misses, whether its TTL is right, how long its loads take, who invalidates it, what can be done.
 
 import { bar, flow, split } from '../charts.js';
-import { area, button, code, empty, facts, functionLink, link, place, prose, reasonsOf, REASONS, sharingCost, table, TTL_FROM } from '../components.js';
+import { area, button, code, empty, facts, functionLink, gateWaits, link, place, prose, reasonsOf, REASONS, sharingCost, table, TTL_FROM } from '../components.js';
 import { h } from '../dom.js';
 import { bytes, count, duration, fill, percent, period, plural, rate, spell } from '../format.js';
 import { finding } from './audit.js';
@@ -66,6 +66,7 @@ function heading(fn, health, ui, root) {
           )
         : h('p', { class: 'because' }, `Not called ${period(fn.window_s)}.`),
       sharingCost(fn),
+      gateWaits(fn, fn.waiting_at_gate),
       audited && finding(audited, root),
       warnings.map((warning) =>
         h(

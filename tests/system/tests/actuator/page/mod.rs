@@ -5,6 +5,7 @@ mod changing_caches;
 mod cluster;
 mod computed_times;
 mod explain;
+mod gate;
 mod memoized;
 mod nginx;
 mod outages;

@@ -1,14 +1,11 @@
 //! No read returns a value that is older than a commit before its start, although the write is still running.
 //!
 //! Threads race a writer, and a checker compares each value with the version that the source had before the
-//! call. Each race must also notice a planted bug. Those apply to the whole process, so one runs at a time.
-
-#![allow(clippy::unwrap_used, reason = "a test that panics fails")]
+//! call. Each race must also notice a planted bug.
 
 use std::collections::HashMap;
 use std::future::pending;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::SeqCst};
-use std::sync::{Mutex, PoisonError};
 use std::thread;
 use std::time::Duration;
 
@@ -143,8 +140,7 @@ fn race(writes: usize, write: fn(), read: fn() -> u64) -> Counts {
 }
 
 fn holds_and_notices(bug: PlantedBug, write: fn(), read: fn() -> u64) {
-    static TURN: Mutex<()> = Mutex::new(());
-    let _turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
+    let _turn = crate::turn();
     let writes = std::env::var("HYDRACACHE_RUNNING_WRITES").map_or(WRITES, |text| text.parse().unwrap());
     let Counts { reads, old } = race(writes, write, read);
     println!("{reads} reads, {old} stale");

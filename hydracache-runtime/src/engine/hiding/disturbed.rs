@@ -1,0 +1,58 @@
+//! Which calls a write disturbs, so that they go through the [gate](crate::scheduler::Gate).
+//!
+//! A call is *disturbed* if a running or an abandoned write reaches its key, its tags or its stored entry, or
+//! if it waits for a *spoiled* load. A load is spoiled if a value that it has read is invalid, or if a call
+//! inside it is disturbed or its value is discarded. Calls that arrive later would refuse its outcome.
+
+use std::iter::successors;
+use std::sync::atomic::Ordering::Relaxed;
+
+use super::value::Value;
+use crate::base::fault_injection::{PlantedBug, planted};
+use crate::base::sync::Arc;
+use crate::engine::Claim;
+use crate::engine::hidden_calls::MAX_BETWEEN;
+
+/// Whether a running or an abandoned write reaches the key of a call, its tags, or its stored entry.
+#[inline]
+pub(crate) fn meets_write(call: &Claim) -> bool {
+    let Claim { engine, key, tags, .. } = call;
+    (engine.windows.is_worth_a_look() && is_hidden(call))
+        || (engine.has_in_doubt_writes() && engine.is_in_doubt(key.as_key(), tags))
+}
+
+#[cold]
+fn is_hidden(call: &Claim) -> bool {
+    let Claim { engine, key, tags, .. } = call;
+    let expected = Value { key: Some(key.as_key()), tags, inner: None };
+    engine.windows.find(expected, super::ANY_CALL).is_some()
+        || engine.memory.peek(key.as_ref()).is_some_and(|entry| engine.is_hidden(key.as_ref(), &entry))
+}
+
+pub(crate) fn is_spoiled(load: &Claim) -> bool {
+    let is_marked = load.rare().is_some_and(|rare| rare.is_spoiled.load(Relaxed));
+    let has_read_invalid = || load.reads.get().and_then(|reads| reads.track(|all| !all.hold())) == Some(true);
+    (is_marked || has_read_invalid()) && !planted(PlantedBug::NoLoadIsSpoiled)
+}
+
+/// Tells the loads around a call, and their waiters, that a write reaches its value.
+#[cold]
+pub(crate) fn spoil_outer_loads(call: &Claim) {
+    for load in outer_loads(call) {
+        let was_spoiled = load.rare_or_new().is_spoiled.swap(true, Relaxed);
+        if was_spoiled {
+            break;
+        }
+        load.wake_waiters();
+    }
+}
+
+/// Whether a load around the call may hold the place that the call would wait for. Raw keys share one gate.
+pub(crate) fn is_behind_own_gate(call: &Claim) -> bool {
+    let function = call.counters_or_direct();
+    call.is_in_recursion() || outer_loads(call).any(|load| std::ptr::eq(load.counters_or_direct(), function))
+}
+
+fn outer_loads(call: &Claim) -> impl Iterator<Item = Arc<Claim>> {
+    successors(call.waiting_load(), |load| load.waiting_load()).take(MAX_BETWEEN + 1)
+}
