@@ -194,7 +194,8 @@ fn an_expired_page_is_revalidated() {
     simulate(async {
         DOWNLOADS.store(0, SeqCst);
         let served = served_of_100_hasty_callers(async || page("/slow").await).await;
-        assert_eq!((served, page::stats().loads, DOWNLOADS.load(SeqCst)), (98, 2, 1));
+        // The first download is hedged when its caller leaves. The page expires once, and is revalidated.
+        assert_eq!((served, page::stats().loads, DOWNLOADS.load(SeqCst)), (97, 3, 2));
     });
 }
 
@@ -263,7 +264,7 @@ async fn download_settings() -> Result<u64, Error> {
     }
 }
 
-#[cached(ttl = "60s", refresh_ahead = "20%", stale_while_revalidate = "365d", max_capacity = 1)]
+#[cached(ttl = "60s", refresh_ahead = "20%", stale_while_revalidate = "365d", adopt = true, max_capacity = 1)]
 async fn settings() -> Result<u64, Error> {
     download_settings().await
 }

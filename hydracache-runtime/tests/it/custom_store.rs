@@ -1,6 +1,7 @@
 //! A custom store: it passes the conformance tests and works in a cache.
 
 use std::collections::HashMap;
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::{Arc, Mutex};
 use std::thread::{self, ThreadId};
 
@@ -13,12 +14,16 @@ use crate::support::{plain, seconds, tagged};
 pub(crate) struct MapStore {
     map: Mutex<HashMap<StoreKey, Arc<Entry>>>,
     capacity: u64,
-    before_visit: Arc<Mutex<Option<Sweeper>>>,
+    before_visit: Arc<Mutex<Option<Hook>>>,
 }
 
-/// A cache that is swept once, when this thread next visits the store.
+/// Runs once, when its thread next visits the store.
 #[derive(Debug)]
-struct Sweeper(HydraCache, ThreadId);
+struct Hook {
+    thread: ThreadId,
+    cache: HydraCache,
+    run: fn(&HydraCache),
+}
 
 impl Default for MapStore {
     fn default() -> Self {
@@ -84,10 +89,9 @@ impl Store for MapStore {
     }
 
     fn visit(&self, each: &mut dyn FnMut(KeyRef<'_>, &Arc<Entry>)) {
-        let sweeper =
-            self.before_visit.lock().unwrap().take_if(|sweeper| sweeper.1 == thread::current().id());
-        if let Some(Sweeper(cache, _)) = sweeper {
-            cache.sweep();
+        let hook = self.before_visit.lock().unwrap().take_if(|hook| hook.thread == thread::current().id());
+        if let Some(hook) = hook {
+            (hook.run)(&hook.cache);
         }
         let all: Vec<_> =
             self.map.lock().unwrap().iter().map(|(key, entry)| (key.clone(), Arc::clone(entry))).collect();
@@ -149,13 +153,25 @@ async fn a_custom_store_can_be_limited_by_bytes() {
     cache.put("large", vec![0_u8; 60_000], plain()).await.unwrap_err();
 }
 
-#[tokio::test]
-async fn a_prefix_counts_its_entries_although_the_sweeper_runs_before_its_search() {
+/// A cache with one entry in the namespace `v`, whose next search begins with `run`.
+fn cache_with_hook(run: fn(&HydraCache)) -> HydraCache {
     let store = MapStore::default();
     let before_visit = Arc::clone(&store.before_visit);
     let cache = HydraCache::local().store(store).build();
-    cache.typed::<u8>("v").put("k", 1, plain()).await.unwrap();
-    *before_visit.lock().unwrap() = Some(Sweeper(cache.clone(), thread::current().id()));
-    assert_eq!(cache.invalidate_prefix("v").await.unwrap(), 1);
-    assert!(before_visit.lock().unwrap().is_none(), "the sweeper has not run");
+    cache.typed::<u8>("v").put("k", 1, plain()).local().unwrap();
+    *before_visit.lock().unwrap() = Some(Hook { thread: thread::current().id(), cache: cache.clone(), run });
+    cache
+}
+
+#[test]
+fn a_prefix_counts_its_entries_although_the_sweeper_runs_before_its_search() {
+    let cache = cache_with_hook(|cache| _ = cache.sweep());
+    assert_eq!(cache.invalidate_prefix("v").local().unwrap(), 1);
+}
+
+#[test]
+fn a_prefix_invalidates_its_namespace_although_the_store_panics_in_its_search() {
+    let cache = cache_with_hook(|_| panic!("the store is broken"));
+    catch_unwind(AssertUnwindSafe(|| cache.invalidate_prefix("v").fire())).unwrap_err();
+    assert_eq!(cache.peek::<u8>("v:k").unwrap(), None);
 }

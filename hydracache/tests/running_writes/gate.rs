@@ -160,3 +160,36 @@ fn a_bulk_call_needs_one_place_for_all_its_keys() {
         assert_eq!(users::stats().bulk_queries, before + 1);
     });
 }
+
+#[test]
+fn a_hidden_key_of_a_bulk_call_does_not_wait_behind_a_key_that_another_call_loads() {
+    simulate(async || {
+        users(&[0], 100).await;
+        spawn(edit(2, 10_000));
+        spawn(async { users(&[1], 900).await });
+        spawn(async { users(&[2], 900).await });
+        sleep(1).await;
+        // It gives up the load of key 2 after 25 ms, and loads that key while it waits for key 1.
+        assert_eq!(timed(users(&[1, 2], 100)).await, 899);
+    });
+}
+
+#[cached(bulk = ids, batch, tags = ["user:{ids}"])]
+async fn merged(ids: &[u64]) -> HashMap<u64, u64> {
+    sleep(if ids == [0] { 10 } else { 50 }).await;
+    ids.iter().map(|id| (*id, 0)).collect()
+}
+
+#[test]
+fn a_late_batch_does_not_make_the_next_ones_smaller() {
+    simulate(async || {
+        merged(&[0]).await;
+        spawn(edit_by_name(10_000));
+        let call = async |id: u64| {
+            sleep(1 + id / 4).await;
+            timed(merged(&[id])).await
+        };
+        let longest = join_all((1..1_000).map(call)).await.into_iter().max().unwrap();
+        assert_eq!((merged::stats().gate_waits, longest <= 100), (0, true), "{longest} ms");
+    });
+}

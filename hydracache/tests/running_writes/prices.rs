@@ -10,7 +10,7 @@ use tokio::spawn;
 use tokio::sync::Semaphore;
 
 use crate::simulation::{
-    edit, edit_by_name, holds_and_notices, percentile_99, results, simulate, sleep, timed,
+    edit, edit_by_name, holds_and_notices, percentile_99, results, simulate, sleep, timed, use_cache,
 };
 
 #[cached(skip(takes), tags = ["user:{id}"])]
@@ -18,21 +18,27 @@ async fn user(id: u64, takes: u64) {
     sleep(takes).await;
 }
 
+/// Asks for a hidden key each millisecond. Returns the longest wait.
+async fn hot_hidden_key() -> u64 {
+    user(0, 100).await;
+    spawn(edit(0, 10_000));
+    let mut calls = Vec::new();
+    for _ in 0..2_000 {
+        sleep(1).await;
+        calls.push(spawn(timed(user(0, 100))));
+    }
+    let loads_per_second = (user::stats().loads - 1) / 2;
+    assert!(loads_per_second <= 40, "{loads_per_second}");
+    results(calls).await.into_iter().max().unwrap()
+}
+
 #[test]
 fn a_hot_hidden_key_of_100_ms_loads_40_times_a_second_and_waits_125_ms() {
-    let scene = async || {
-        user(0, 100).await;
-        spawn(edit(0, 10_000));
-        let mut calls = Vec::new();
-        for _ in 0..2_000 {
-            sleep(1).await;
-            calls.push(spawn(timed(user(0, 100))));
-        }
-        let loads_per_second = (user::stats().loads - 1) / 2;
-        assert!(loads_per_second <= 40, "{loads_per_second}");
-        results(calls).await.into_iter().max().unwrap()
-    };
-    holds_and_notices(125, &[PlantedBug::DisturbedCallKeepsWaiting], scene);
+    holds_and_notices(125, &[PlantedBug::DisturbedCallKeepsWaiting], hot_hidden_key);
+    holds_and_notices(125, &[], async || {
+        let _cache = use_cache(HydraCache::local().max_extra_loads(u64::MAX));
+        hot_hidden_key().await
+    });
 }
 
 thread_local!(static SLOW_LOADS: Cell<u64> = const { Cell::new(0) });
@@ -190,6 +196,32 @@ fn a_page_shares_its_load_while_a_write_disturbs_another_page_of_its_function() 
         }
         let waits_for_one_load: Vec<_> = (11..=100).rev().collect();
         assert_eq!(results(unrelated).await, waits_for_one_load);
+    });
+}
+
+#[cached(independent)]
+async fn independent_report(round: u64) {
+    user(1, 10).await;
+    sleep(990).await;
+}
+
+#[cached]
+async fn untracked_report(round: u64) {
+    hydracache::nested::untracked(profile(1)).await;
+    sleep(900).await;
+}
+
+#[test]
+fn a_load_that_does_not_depend_on_a_hidden_value_is_still_shared() {
+    simulate(async || {
+        tokio::join!(independent_report(0), untracked_report(0));
+        spawn(edit(1, 5_000));
+        let call = async |tenths: u64| {
+            sleep(1 + 100 * tenths).await;
+            tokio::join!(independent_report(1), untracked_report(1));
+        };
+        join_all((0..9).map(call)).await;
+        assert_eq!((independent_report::stats().loads, untracked_report::stats().loads), (2, 2));
     });
 }
 

@@ -10,7 +10,7 @@ use hydracache_runtime::PlantedBug;
 use tokio::spawn;
 use tokio::time::Instant;
 
-use crate::simulation::{holds_and_notices, millis, simulate, sleep, timed};
+use crate::simulation::{holds_and_notices, millis, simulate, sleep, timed, use_cache};
 
 #[invalidates(tags = ["user:{id}"])]
 async fn edit<T>(id: u64, body: impl Future<Output = T>) -> T {
@@ -149,8 +149,7 @@ async fn rotate_secrets() -> u64 {
 #[test]
 fn a_write_of_a_whole_function_hides_the_callers_of_a_memory_only_function() {
     simulate(async || {
-        let cache = HydraCache::local().tier(InMemoryTier::new());
-        let _scope = crate::runtime(cache.build()).enter();
+        let _cache = use_cache(HydraCache::local().tier(InMemoryTier::new()));
         assert_eq!((made_of_secret(1).await, rotate_secrets().await), (0, 1));
     });
 }

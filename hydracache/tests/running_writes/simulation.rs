@@ -3,6 +3,7 @@
 use std::fmt::Debug;
 use std::time::Duration;
 
+use hydracache::LocalBuilder;
 use hydracache::prelude::*;
 use hydracache::testing::TokioClock;
 use hydracache_runtime::{PlantedBug, plant};
@@ -50,6 +51,11 @@ pub(crate) async fn edit_by_name(takes: u64) -> u64 {
 pub(crate) fn simulate<T>(scene: impl AsyncFn() -> T) -> T {
     let _turn = crate::turn();
     run(&scene)
+}
+
+/// Replaces the cache of a scene until the guard is dropped.
+pub(crate) fn use_cache(cache: LocalBuilder) -> impl Sized {
+    crate::runtime(cache.clock(TokioClock::new()).build()).enter()
 }
 
 /// The figure of the scene is at most `limit`, and with each of the `bugs` it is higher.

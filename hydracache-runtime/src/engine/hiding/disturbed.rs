@@ -9,7 +9,6 @@ use std::sync::atomic::Ordering::Relaxed;
 
 use super::value::Value;
 use crate::base::fault_injection::{PlantedBug, planted};
-use crate::base::sync::Arc;
 use crate::engine::Claim;
 use crate::engine::hidden_calls::MAX_BETWEEN;
 
@@ -35,10 +34,11 @@ pub(crate) fn is_spoiled(load: &Claim) -> bool {
     (is_marked || has_read_invalid()) && !planted(PlantedBug::NoLoadIsSpoiled)
 }
 
-/// Tells the loads around a call, and their waiters, that a write reaches its value.
+/// Tells the loads that depend on the value of a call, and their waiters, that a write reaches it.
 #[cold]
 pub(crate) fn spoil_outer_loads(call: &Claim) {
-    for load in outer_loads(call) {
+    let dependent = |inner: &Claim| inner.waiting_load().filter(|_| inner.is_tracked);
+    for load in successors(dependent(call), |load| dependent(load)).take(MAX_BETWEEN + 1) {
         let was_spoiled = load.rare_or_new().is_spoiled.swap(true, Relaxed);
         if was_spoiled {
             break;
@@ -50,9 +50,6 @@ pub(crate) fn spoil_outer_loads(call: &Claim) {
 /// Whether a load around the call may hold the place that the call would wait for. Raw keys share one gate.
 pub(crate) fn is_behind_own_gate(call: &Claim) -> bool {
     let function = call.counters_or_direct();
-    call.is_in_recursion() || outer_loads(call).any(|load| std::ptr::eq(load.counters_or_direct(), function))
-}
-
-fn outer_loads(call: &Claim) -> impl Iterator<Item = Arc<Claim>> {
-    successors(call.waiting_load(), |load| load.waiting_load()).take(MAX_BETWEEN + 1)
+    let mut outer_loads = successors(call.waiting_load(), |load| load.waiting_load()).take(MAX_BETWEEN + 1);
+    call.is_in_recursion() || outer_loads.any(|load| std::ptr::eq(load.counters_or_direct(), function))
 }

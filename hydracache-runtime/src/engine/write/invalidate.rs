@@ -4,6 +4,7 @@
 //! `key/versions.rs`.
 
 use std::iter;
+use std::mem::DropGuard;
 
 use crate::base::error::Error;
 use crate::base::fault_injection::{PlantedBug, planted};
@@ -227,25 +228,45 @@ impl Engine {
             AtomicInvalidation::of(&self.invalidating, &[CacheInvalidation::Prefix(prefix.to_owned())]);
         let _writing = self.writing(Written::Prefix(prefix));
         self.tally.direct.increment(Count::PrefixInvalidation);
-        let removed = self.invalidate_one_prefix(prefix, by)
-            + in_other_versions(prefix).map(|other| self.invalidate_one_prefix(&other, by)).sum::<u64>();
+        let versions: Vec<_> = iter::once(prefix.to_owned()).chain(in_other_versions(prefix)).collect();
+        // A guard, so that a store of the user that panics in the search still leaves no namespace valid.
+        let namespaces = DropGuard::new(&versions, |versions| self.end_namespaces_of_prefix(versions, by));
+        // Dropped at the end, so that no destructor of the user delays the removal of other entries.
+        let removed: Vec<_> = versions.iter().flat_map(|version| self.remove_prefix(version)).collect();
+        drop(namespaces);
+        for version in &versions {
+            self.emit_now(CacheEventKind::PrefixInvalidated, by, || Parts::prefix(version));
+        }
+        // Some stores delay evictions until they are asked for them.
+        let mut displaced = Displaced::default();
+        self.memory.common().collect(&mut displaced);
+        self.release(displaced);
+        let count = removed.len() as u64;
+        drop(removed);
+        self.record_invalidation(Scope::Prefix, prefix.into(), Some(count), by);
+        count
+    }
+
+    /// `versions` are a prefix, and its forms in the other versions of its function.
+    fn end_namespaces_of_prefix(&self, versions: &[String], by: Initiator<'_>) {
+        for version in versions.iter().filter(|version| !version.contains(':')) {
+            self.validity.invalidate_namespace(version);
+        }
         // A value from a second tier may know only the digests of these keys, which no prefix matches.
+        let prefix = versions[0].as_str();
         if self.digest_tag(prefix.into()).is_some() {
             self.invalidate_namespace(name_prefix(prefix), by);
         }
-        self.record_invalidation(Scope::Prefix, prefix.into(), Some(removed), by);
-        removed
     }
 
-    /// Invalidates a prefix in one version of its function. Returns the number of removed entries.
-    fn invalidate_one_prefix(&self, prefix: &str, by: Initiator<'_>) -> u64 {
+    /// Removes the entries of a prefix in one version of its function, and returns them.
+    fn remove_prefix(&self, prefix: &str) -> Vec<Arc<Entry>> {
         let seq = self.validity.next_seq();
         let covers = |key: &str| covers(prefix, key);
         // Running loads are stopped before the search, or one could store its value behind it.
         for shard in self.flights.all() {
             shard.lock().record_writes(covers, seq);
         }
-        // Dropped after the search, so that no destructor of the user delays the removal of other entries.
         let mut removed = Vec::new();
         self.memory.visit(&mut |key, entry| {
             // An entry whose source was read after this invalidation began may stay.
@@ -257,15 +278,7 @@ impl Engine {
                 }
             }
         });
-        if !prefix.contains(':') {
-            self.validity.invalidate_namespace(prefix);
-        }
-        self.emit_now(CacheEventKind::PrefixInvalidated, by, || Parts::prefix(prefix));
-        // Some stores delay evictions until they are asked for them.
-        let mut displaced = Displaced::default();
-        self.memory.common().collect(&mut displaced);
-        self.release(displaced);
-        removed.len() as u64
+        removed
     }
 
     /// Invalidates every entry, in constant time.

@@ -13,6 +13,9 @@ use crate::base::time::sleep::Sleep;
 /// The shortest pause of a waiting call, in nanoseconds.
 const SHORTEST_PAUSE: u64 = 1_000_000;
 
+/// How many loads of one key start in the usual time of a load, unless `max_extra_loads` is lower.
+const LOADS_OF_KEY: u64 = 4;
+
 /// When a call that nobody wakes looks again. That adds at most a quarter to its wait.
 fn look_again_at(waits_since: Tick, now: Tick) -> Tick {
     now.plus((now.nanos_since(waits_since) / 4).max(SHORTEST_PAUSE))
@@ -33,13 +36,17 @@ impl Terms {
     /// For how long disturbed calls wait for an earlier load. `None` if they wait for its end.
     fn patience(self) -> Option<u64> {
         let usual_time = self.usual_time.filter(|_| !planted(PlantedBug::DisturbedCallKeepsWaiting))?;
-        Some(usual_time / self.fewest_places)
+        Some(usual_time / self.loads_of_key())
     }
 
     /// Whether a key with this many running loads may get another. If it has many, it may be much slower than
     /// the other keys, or hang.
     fn allows_another_load(self, running: u32) -> bool {
-        u64::from(running) <= self.fewest_places.saturating_add(1)
+        u64::from(running) <= self.loads_of_key() + 1
+    }
+
+    fn loads_of_key(self) -> u64 {
+        self.fewest_places.min(LOADS_OF_KEY)
     }
 }
 
@@ -88,6 +95,10 @@ impl Visit {
         self.has_queued
     }
 
+    pub(crate) fn is_queued(&self) -> bool {
+        matches!(self.stage, Stage::Queued { .. })
+    }
+
     pub(crate) fn is_admitted(&self) -> bool {
         matches!(self.stage, Stage::Admitted { .. })
     }
@@ -113,7 +124,7 @@ impl Visit {
 
     /// Pending while the call is queued, until it has a place or must look again.
     pub(crate) fn poll_queue(&mut self, context: &mut Context<'_>) -> Poll<()> {
-        if !matches!(self.stage, Stage::Queued { .. }) {
+        if !self.is_queued() {
             return Poll::Ready(());
         }
         let waker = context.waker().clone();
