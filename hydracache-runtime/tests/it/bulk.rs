@@ -20,7 +20,7 @@ over_all_stores! {
     a_hundred_missing_of_a_thousand_keys_are_loaded_in_one_call,
     duplicate_keys_are_loaded_once,
     a_key_without_a_row_is_absent_and_not_cached,
-    rows_that_were_not_requested_are_stored,
+    rows_that_were_not_requested_are_not_stored,
     the_last_of_several_rows_for_one_key_is_used,
     loaded_rows_have_the_options_of_the_call,
     a_failed_bulk_load_stores_nothing_and_returns_the_loaders_error,
@@ -139,22 +139,20 @@ async fn a_key_without_a_row_is_absent_and_not_cached(eviction: Eviction) {
     assert_eq!((cache.stats().load_failures, cache.stats().loads), (0, 3));
 }
 
-async fn rows_that_were_not_requested_are_stored(eviction: Eviction) {
+async fn rows_that_were_not_requested_are_not_stored(eviction: Eviction) {
     let cache = cache(eviction);
-    let loader = async |_| Ok::<_, io::Error>([("a", 1_u32), ("extra", 2)]);
-    let found = cache.get_many_or_load(["a"], tagged("t"), loader).await.unwrap();
-    assert_eq!(found, HashMap::from([("a", 1)]), "only the requested keys are returned");
-    assert_eq!(cache.get::<u32>("extra").await.unwrap(), Some(2));
-    cache.invalidate_tag("t").await.unwrap();
-    assert!(!cache.contains_key("extra").await, "the extra row has the options of the call");
+    cache.put("cached", 9_u32, plain()).await.unwrap();
+    let loader = async |_| Ok::<_, io::Error>([("a", 1_u32), ("extra", 2), ("cached", 3)]);
+    let found = cache.get_many_or_load(["a", "cached"], plain(), loader).await.unwrap();
+    assert_eq!(found, HashMap::from([("a", 1), ("cached", 9)]), "only the requested keys are returned");
+    assert_eq!(cache.get_many::<_, u32>(["a", "extra", "cached"]).await.unwrap(), found);
 }
 
 async fn the_last_of_several_rows_for_one_key_is_used(eviction: Eviction) {
     let cache = cache(eviction);
-    let loader = async |_| Ok::<_, io::Error>([("a", 1_u32), ("x", 1), ("a", 2), ("x", 2)]);
+    let loader = async |_| Ok::<_, io::Error>([("a", 1_u32), ("a", 2)]);
     assert_eq!(cache.get_many_or_load(["a"], plain(), loader).await.unwrap()["a"], 2);
     assert_eq!(cache.peek::<u32>("a").unwrap(), Some(2));
-    assert_eq!(cache.peek::<u32>("x").unwrap(), Some(2));
 }
 
 async fn loaded_rows_have_the_options_of_the_call(eviction: Eviction) {
@@ -164,16 +162,16 @@ async fn loaded_rows_have_the_options_of_the_call(eviction: Eviction) {
         let loading = loading.clone();
         async move {
             loading.advance(seconds(4));
-            Ok::<_, io::Error>([("a", 1_u32), ("b", 2), ("extra", 3)])
+            Ok::<_, io::Error>([("a", 1_u32), ("b", 2)])
         }
     };
     cache.get_many_or_load(["a", "b"], tagged("t").ttl(seconds(10)), loader).await.unwrap();
     clock.advance(just_before(seconds(6)));
-    for key in ["a", "b", "extra"] {
+    for key in ["a", "b"] {
         assert!(cache.contains_key(key).await, "`{key}`");
     }
     clock.advance(NANO);
-    for key in ["a", "b", "extra"] {
+    for key in ["a", "b"] {
         assert!(!cache.contains_key(key).await, "`{key}` was read four seconds before it was stored");
     }
 }
@@ -211,8 +209,8 @@ async fn a_typed_cache_loads_within_its_namespace(eviction: Eviction) {
     };
     let found = view.get_many_or_load(["a", "b"], plain(), loader).await.unwrap();
     assert_eq!(found, HashMap::from([("a", 1), ("b", 2)]));
-    assert_eq!(view.get_many(["a", "b", "extra", "absent"]).await.unwrap().len(), 3);
-    assert_eq!(cache.get::<u32>("v:extra").await.unwrap(), Some(3));
+    assert_eq!(view.get_many(["a", "b", "extra", "absent"]).await.unwrap().len(), 2);
+    assert_eq!(cache.get::<u32>("v:b").await.unwrap(), Some(2));
     assert_eq!(cache.get::<u32>("a").await.unwrap(), Some(100));
     view.clear().await.unwrap();
     assert!(view.get_many(["a", "b", "extra"]).await.unwrap().is_empty());

@@ -18,9 +18,6 @@ over_all_stores! {
     invalidating_one_key_during_a_bulk_load_discards_only_its_row,
     invalidating_a_tag_during_a_bulk_load_discards_all_rows,
     a_value_put_during_a_bulk_load_stays,
-    an_extra_row_is_not_stored_if_its_key_was_written_during_the_load,
-    an_extra_row_is_not_stored_while_its_key_is_loading,
-    an_extra_row_does_not_replace_a_value_that_was_read_later,
     a_bulk_call_rejects_a_shared_load_that_began_before_an_invalidation,
     a_single_call_rejects_a_bulk_load_that_began_before_an_invalidation,
     a_detached_bulk_load_does_not_store_invalidated_rows,
@@ -65,9 +62,9 @@ async fn invalidating_a_tag_during_a_bulk_load_discards_all_rows(eviction: Evict
         } else {
             cache.invalidate_tag("t").await.unwrap();
         }
-        bulk.answer(&[("a", 1), ("b:1", 2), ("c", 3), ("extra", 4)]);
+        bulk.answer(&ROWS);
         assert_eq!(many.await.unwrap().len(), 3);
-        for key in ["a", "b:1", "c", "extra"] {
+        for key in KEYS {
             assert!(!cache.contains_key(key).await, "`{key}`");
         }
     }
@@ -78,57 +75,10 @@ async fn a_value_put_during_a_bulk_load_stays(eviction: Eviction) {
     let mut many = pin!(bulk.call(&cache, &KEYS));
     assert!(poll!(many.as_mut()).is_pending());
     cache.put("a", 99_u32, plain()).await.unwrap();
-    cache.put("extra", 99_u32, plain()).await.unwrap();
-    bulk.answer(&[("a", 1), ("b:1", 2), ("c", 3), ("extra", 4)]);
+    bulk.answer(&ROWS);
     many.await.unwrap();
     assert_eq!(cache.peek::<u32>("a").unwrap(), Some(99));
-    assert_eq!(cache.peek::<u32>("extra").unwrap(), Some(99));
     assert_eq!(cache.peek::<u32>("c").unwrap(), Some(3));
-}
-
-async fn an_extra_row_is_not_stored_if_its_key_was_written_during_the_load(eviction: Eviction) {
-    type Overtake = fn(&HydraCache);
-    let ways: [(&str, Overtake); 4] = [
-        ("remove", |cache| cache.remove("extra:1").fire()),
-        ("expire_key", |cache| cache.expire_key("extra:1").fire()),
-        ("invalidate_prefix", |cache| cache.invalidate_prefix("extra").fire()),
-        ("a dropped intent", |cache| drop(cache.write_intent("extra:1").unwrap())),
-    ];
-    for (name, overtake) in ways {
-        let (cache, bulk) = (cache(eviction), ManualBulkSource::default());
-        let mut many = pin!(bulk.call(&cache, &["a"]));
-        assert!(poll!(many.as_mut()).is_pending());
-        overtake(&cache);
-        bulk.answer(&[("a", 1), ("extra:1", 2)]);
-        many.await.unwrap();
-        assert_eq!(cache.peek::<u32>("extra:1").unwrap(), None, "after `{name}`");
-        assert_eq!(cache.stats().refused_fills, 1, "after `{name}`");
-    }
-}
-
-async fn an_extra_row_is_not_stored_while_its_key_is_loading(eviction: Eviction) {
-    let (cache, source, bulk) = (cache(eviction), ManualSource::default(), ManualBulkSource::default());
-    let mut many = pin!(bulk.call(&cache, &["a"]));
-    assert!(poll!(many.as_mut()).is_pending());
-    let mut single = pin!(cache.get_or_load("extra", plain(), || source.load()));
-    assert!(poll!(single.as_mut()).is_pending());
-    bulk.answer(&[("a", 1), ("extra", 2)]);
-    many.await.unwrap();
-    assert_eq!(cache.peek::<u32>("extra").unwrap(), None);
-    source.answer(3);
-    assert_eq!(single.await.unwrap(), 3);
-    assert_eq!(cache.peek::<u32>("extra").unwrap(), Some(3));
-}
-
-async fn an_extra_row_does_not_replace_a_value_that_was_read_later(eviction: Eviction) {
-    let (cache, bulk) = (cache(eviction), ManualBulkSource::default());
-    let mut many = pin!(bulk.call(&cache, &["a"]));
-    assert!(poll!(many.as_mut()).is_pending());
-    cache.remove("extra").await.unwrap();
-    cache.get_or_insert_with("extra", plain(), || async { 9_u32 }).await.unwrap();
-    bulk.answer(&[("a", 1), ("extra", 2)]);
-    many.await.unwrap();
-    assert_eq!(cache.peek::<u32>("extra").unwrap(), Some(9));
 }
 
 async fn a_bulk_call_rejects_a_shared_load_that_began_before_an_invalidation(eviction: Eviction) {

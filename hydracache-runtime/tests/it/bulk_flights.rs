@@ -245,7 +245,7 @@ async fn a_cancelled_bulk_load_continues_in_the_background(eviction: Eviction) {
     assert_eq!(waiter.await.unwrap(), 2, "the result of the detached load is used");
     settle().await;
     let found: HashMap<&str, u32> = cache.get_many(["a", "b", "extra"]).await.unwrap();
-    assert_eq!(found, HashMap::from([("a", 1), ("b", 2), ("extra", 3)]));
+    assert_eq!(found, HashMap::from([("a", 1), ("b", 2)]));
     let stats = cache.stats();
     assert_eq!((stats.loads, stats.cancelled, source.runs()), (2, 0, 0));
     assert!(stats.adopted > 0);

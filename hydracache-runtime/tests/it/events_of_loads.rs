@@ -203,8 +203,8 @@ async fn a_bulk_load_has_events_for_each_key(eviction: Eviction) {
     assert_eq!(of("a"), [Hit]);
     assert_eq!(of("b"), [Miss, LoadStarted, LoadSucceeded, Stored]);
     assert_eq!(of("c"), [Miss, LoadStarted, LoadSucceeded, Stored]);
-    assert_eq!(of("x"), [Stored], "this row was not requested");
-    assert_eq!(received.len(), 10);
+    assert_eq!(of("x"), [], "this row was not requested");
+    assert_eq!(received.len(), 9);
 }
 
 async fn a_loaded_none_that_is_not_cached_has_no_stored_event(eviction: Eviction) {

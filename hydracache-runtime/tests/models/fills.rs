@@ -1,5 +1,5 @@
-//! Models of fills and of extra rows of bulk loads: they are stored only if nothing was invalidated since
-//! before the source was read.
+//! Models of fills, which are stored only if nothing was invalidated since before the source was read, and of
+//! bulk callers.
 
 use std::convert::Infallible;
 use std::sync::Arc;
@@ -7,7 +7,6 @@ use std::sync::Arc;
 use hydracache_runtime::{CacheOptions, Eviction};
 use shuttle::future::{block_on, yield_now};
 
-use crate::support::source::Row;
 use crate::world::{Entrance, Upset, World, join};
 
 /// Reads the source and stores the row with a fill token.
@@ -18,27 +17,12 @@ fn fill(world: &Arc<World>) {
     world.ask(World::get);
 }
 
-/// Requests another row. The loader also returns the row that all other tasks request.
-fn load_another(world: &Arc<World>) {
-    let load = |missing: Vec<String>| {
-        let world = Arc::clone(world);
-        async move {
-            let row = world.slow_read().await;
-            let another = missing.into_iter().map(move |key| (key, Row { key: 2, ..row }));
-            Ok::<_, Infallible>(another.chain([(world.key(), row)]).collect::<Vec<_>>())
-        }
-    };
-    let found = block_on(world.cache.get_many_or_load(["another".to_owned()], World::tags(), load)).unwrap();
-    assert_eq!(found["another"].key, 2);
-    world.ask(World::get);
-}
-
 /// A fill, a concurrent load, and a writer.
-fn race(upset: Upset, filling: fn(&Arc<World>)) -> impl Fn() + Send + Sync + 'static {
+fn race(upset: Upset) -> impl Fn() + Send + Sync + 'static {
     move || {
         let world = World::new(Entrance::Typed, Eviction::Clock);
         let tasks = [
-            world.spawn(filling),
+            world.spawn(fill),
             world.spawn(move |world| {
                 world.change(upset);
                 world.ask(World::get);
@@ -70,23 +54,19 @@ fn bulk_callers() {
 }
 
 hold! {
-    a_remove_overtakes_fills: race(Upset::Remove, fill);
-    an_expiry_overtakes_fills: race(Upset::Expire, fill);
-    a_put_overtakes_fills: race(Upset::Put, fill);
-    a_prefix_overtakes_fills: race(Upset::Prefix, fill);
-    a_tag_overtakes_fills: race(Upset::Tag, fill);
-    a_clear_overtakes_fills: race(Upset::Clear, fill);
-    a_flush_overtakes_fills: race(Upset::Flush, fill);
-    a_remove_overtakes_what_a_bulk_loader_returns_unasked: race(Upset::Remove, load_another);
-    a_tag_overtakes_what_a_bulk_loader_returns_unasked: race(Upset::Tag, load_another);
+    a_remove_overtakes_fills: race(Upset::Remove);
+    an_expiry_overtakes_fills: race(Upset::Expire);
+    a_put_overtakes_fills: race(Upset::Put);
+    a_prefix_overtakes_fills: race(Upset::Prefix);
+    a_tag_overtakes_fills: race(Upset::Tag);
+    a_clear_overtakes_fills: race(Upset::Clear);
+    a_flush_overtakes_fills: race(Upset::Flush);
     bulk_callers_do_not_wait_for_each_other: bulk_callers;
 }
 
 notice! {
-    a_fill_without_its_token_is_noticed_by_a_remove: FillWithoutToken, race(Upset::Remove, fill);
-    a_fill_without_its_token_is_noticed_by_a_put: FillWithoutToken, race(Upset::Put, fill);
-    a_fill_without_its_token_is_noticed_by_a_tag: FillWithoutToken, race(Upset::Tag, fill);
-    a_fill_without_memory_of_tags_is_noticed: NoFloor, race(Upset::Tag, fill);
-    what_is_returned_unasked_is_noticed_without_its_token:
-        FillWithoutToken, race(Upset::Remove, load_another);
+    a_fill_without_its_token_is_noticed_by_a_remove: FillWithoutToken, race(Upset::Remove);
+    a_fill_without_its_token_is_noticed_by_a_put: FillWithoutToken, race(Upset::Put);
+    a_fill_without_its_token_is_noticed_by_a_tag: FillWithoutToken, race(Upset::Tag);
+    a_fill_without_memory_of_tags_is_noticed: NoFloor, race(Upset::Tag);
 }

@@ -187,36 +187,76 @@ async fn a_waiter_loads_a_key_for_which_the_other_call_found_no_row() {
 }
 
 #[tokio::test]
-async fn rows_of_other_keys_are_stored_but_returned_only_if_a_key_is_missing() {
+async fn rows_of_other_keys_are_not_stored_and_returned_only_if_a_key_is_missing() {
     isolated(async {
         let desk = Desk::default();
         assert_eq!(generous(&desk, &[1, 2]).await, BTreeMap::from([(1, 10), (2, 20)]));
-        assert_eq!([&1001, &1002].map(generous::peek), [Some(10_010), Some(10_020)]);
-        assert_eq!(generous(&desk, &[1001]).await, BTreeMap::from([(1001, 10_010)]));
         // The requested key has no row, so the other one may be its answer.
         assert_eq!(generous(&desk, &[50]).await, BTreeMap::from([(1050, 10_500)]));
-        assert_eq!(generous::peek(&1050), Some(10_500));
+        assert_eq!([&1, &1001, &1002, &1050].map(generous::peek), [Some(10), None, None, None]);
         assert_eq!(desk.asked(), [vec![1, 2], vec![50], vec![50]]);
-        Runtime::current().default_cache().invalidate_tag("generous:1001").await.unwrap();
-        assert_eq!(
-            [&1001, &1002].map(generous::peek),
-            [None, Some(10_020)],
-            "each entry has the tags of its own key"
-        );
     })
     .await;
 }
 
 #[tokio::test]
-async fn an_invalidation_during_the_load_also_discards_rows_of_other_keys() {
+async fn fill_prefetches_a_key() {
     isolated(async {
-        let desk = Desk::closed();
-        let mut many = Box::pin(generous(&desk, &[1]));
-        assert!(poll!(many.as_mut()).is_pending());
-        generous::invalidate(&1001).await.unwrap();
-        desk.open(1);
-        many.await;
-        assert_eq!([&1, &1001].map(generous::peek), [Some(10), None]);
+        let desk = Desk::default();
+        generous::fill(&1001, 7).await.unwrap();
+        assert_eq!((generous(&desk, &[1001]).await, desk.loads()), (BTreeMap::from([(1001, 7)]), 0));
+    })
+    .await;
+}
+
+/// Files each friendship of these users under both of its ends. So the lists of other users are incomplete.
+fn select_friends(ids: &[u8]) -> HashMap<u8, Vec<u8>> {
+    let mut by_user = HashMap::<u8, Vec<u8>>::new();
+    for (one, other) in [(1, 2), (2, 3), (2, 4), (3, 4), (5, 6)] {
+        if ids.contains(&one) || ids.contains(&other) {
+            by_user.entry(one).or_default().push(other);
+            by_user.entry(other).or_default().push(one);
+        }
+    }
+    by_user
+}
+
+#[test]
+fn an_incomplete_row_of_another_key_neither_fills_nor_replaces_its_entry() {
+    #[cached(bulk = ids)]
+    fn friends(ids: &[u8]) -> HashMap<u8, Vec<u8>> {
+        select_friends(ids)
+    }
+    #[cached]
+    fn friends_of_one(id: u8) -> Vec<u8> {
+        select_friends(&[id])[&id].clone()
+    }
+    #[cached(bulk = ids, entries = friends_of_one(*ids))]
+    fn friends_of_many(ids: &[u8]) -> HashMap<u8, Vec<u8>> {
+        select_friends(ids)
+    }
+
+    isolated_sync(|| {
+        for id in [1, 2, 3, 4, 1, 2] {
+            let right = select_friends(&[id]).remove(&id);
+            assert_eq!([friends::one(id), friends_of_many::one(id)], [right.clone(), right], "{id}");
+        }
+        assert_eq!(friends(&[2, 5])[&2], [1, 3, 4]);
+    });
+}
+
+#[tokio::test]
+async fn a_merged_query_stores_only_the_keys_of_its_callers() {
+    #[cached(bulk = ids, batch)]
+    async fn merged_friends(ids: &[u8]) -> HashMap<u8, Vec<u8>> {
+        select_friends(ids)
+    }
+
+    isolated(async {
+        let found = tokio::join!(merged_friends::one(1), merged_friends::one(5));
+        assert_eq!((found, merged_friends::stats().bulk_queries), ((Some(vec![2]), Some(vec![6])), 1));
+        assert_eq!([&1, &2, &5, &6].map(|id| merged_friends::peek(id).is_some()), [true, false, true, false]);
+        assert_eq!(merged_friends::one(2).await, Some(vec![1, 3, 4]));
     })
     .await;
 }

@@ -64,3 +64,15 @@ async fn a_bulk_read_needs_the_id_of_each_row() {
     let found = db.for_entities::<Order>([1, 2]).load_many_by(load, |order| order.number).await.unwrap();
     assert_eq!((found.len(), found[&2].number), (2, 2));
 }
+
+#[tokio::test]
+async fn a_bulk_read_stores_only_the_requested_ids() {
+    let db = db();
+    let with_neighbour = |_| async { Ok::<_, IoError>([1, 2].map(|id| User { id, ..ada() }).to_vec()) };
+    assert_eq!(db.for_entities::<User>([1]).load_many(with_neighbour).await.unwrap().len(), 1);
+    let only_neighbour = |missing: Vec<i64>| async move {
+        assert_eq!(missing, [2]);
+        Ok::<_, IoError>(Vec::new())
+    };
+    assert_eq!(db.for_entities::<User>([1, 2]).load_many(only_neighbour).await.unwrap().len(), 1);
+}

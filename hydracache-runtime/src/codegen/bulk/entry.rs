@@ -2,7 +2,6 @@
 
 use std::marker::PhantomData;
 
-use crate::base::error::CacheResult;
 use crate::base::sync::Arc;
 use crate::cache::HydraCache;
 use crate::codegen::function::{CachedFn, Description, Entries, ValueOf, Values};
@@ -10,10 +9,9 @@ use crate::codegen::reads::locate::{
     Located, Missed, Reached, bypass_key, missed, ops_of, reach, refreshed, warn_of, with,
 };
 use crate::codegen::reads::lookup::{decline, declined_has_key};
+use crate::entry::Entry;
 use crate::entry::options::CacheOptions;
-use crate::entry::validity::ReadStamp;
 use crate::entry::value::ValueFormat;
-use crate::entry::{Entry, Unfinished};
 use crate::functions::descriptors::call_site::CallSite;
 use crate::key::{CallKey, KeyBuf, KeyRef, Through};
 use crate::load::batching::Address;
@@ -176,19 +174,6 @@ impl KeyEntry {
 
     pub(super) fn into_address(self) -> Option<Address> {
         if let KeyState::Address(address) = self.found { Some(address) } else { None }
-    }
-
-    /// Stores a value that the function returned for a key that was not requested. Returns whether it was
-    /// stored.
-    pub(super) fn fill(self, value: Unfinished, read_stamp: ReadStamp) -> CacheResult<bool> {
-        let Missed::Load(at) = &self.at else { return Ok(false) };
-        let ops = ops_of(&at.claim, self.values.site);
-        let key = at.claim.key.as_str();
-        match self.values.with_value(self.options.tags(at.case_variants()), value.value()) {
-            Some(options) => ops.fill_found(key, read_stamp, value, &options),
-            // The new value must not be stored, but it makes the stored one outdated.
-            None => ops.refuse_found(key, read_stamp),
-        }
     }
 }
 

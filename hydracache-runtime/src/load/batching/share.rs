@@ -1,9 +1,6 @@
 //! The rows of a merged query, and which of them each caller takes.
 
-use std::collections::HashSet;
 use std::hash::Hash;
-
-use foldhash::fast::RandomState;
 
 use crate::load::bulk::Values;
 use crate::load::bulk::spelling::Spellings;
@@ -35,15 +32,5 @@ impl<K: Eq + Hash + Clone, V: Clone> Rows<K, V> {
             }
         }
         Some(own)
-    }
-
-    /// The rows that no caller has `asked` for.
-    pub(super) fn unasked(&self, asked: &[K]) -> Vec<(K, V)> {
-        if !self.has_unasked {
-            return Vec::new();
-        }
-        let asked: HashSet<&K, RandomState> = asked.iter().collect();
-        let unasked = self.values.iter().filter(|(key, _)| !asked.contains(key));
-        unasked.map(|(key, value)| (key.clone(), value.clone())).collect()
     }
 }

@@ -10,12 +10,11 @@ use futures_util::future::{BoxFuture, FutureExt as _};
 
 use super::spelling::{Spelling, Spellings, find_respelled};
 use super::{BulkRun, Values};
-use crate::base::error::{CacheResult, Error};
+use crate::base::error::Error;
 use crate::base::platform::{MaybeSend, sendable};
 use crate::base::sync::Arc;
 use crate::engine::interfaces::loader::ErrorSlot;
 use crate::engine::interfaces::loader::{BulkLoader, Cancel};
-use crate::entry::validity::ReadStamp;
 use crate::entry::value::{MemoryValue, ValueFormat};
 use crate::entry::{Entry, Unfinished};
 use crate::load::error_sharing::{ErrorCloner, Slot};
@@ -24,29 +23,26 @@ use crate::load::error_sharing::{ErrorCloner, Slot};
 pub(crate) type KeyedEntries<K> = Vec<(K, Arc<Entry>)>;
 
 /// A loader of many keys.
-pub(crate) struct BulkBody<L, F, S, V> {
+pub(crate) struct BulkBody<L, F, V> {
     /// Gets the stored form of the first key, the keys, and whether they bypass the cache.
     load: L,
     future: Option<Pin<Box<F>>>,
-    /// Stores the value of a key that was not requested.
-    store: S,
     format: ValueFormat<V>,
 }
 
-impl<L, F, S, V> BulkBody<L, F, S, V> {
-    pub(crate) fn new<K>(format: ValueFormat<V>, load: L, store: S) -> Self
+impl<L, F, V> BulkBody<L, F, V> {
+    pub(crate) fn new<K>(format: ValueFormat<V>, load: L) -> Self
     where
         L: FnMut(&str, Vec<K>, bool) -> F,
-        S: FnMut(K, Unfinished, ReadStamp) -> CacheResult<bool>,
     {
-        Self { load, future: None, store, format }
+        Self { load, future: None, format }
     }
 }
 
 /// The future of a bulk call.
-pub(crate) struct BulkDriver<K, E, L, F, S, V> {
+pub(crate) struct BulkDriver<K, E, L, F, V> {
     keys: Keys<K, E>,
-    body: BulkBody<L, F, S, V>,
+    body: BulkBody<L, F, V>,
     /// For an [adoptable](super::Execution::Adoptable) run.
     detach: Option<fn(&mut Self, BulkRun) -> BoxFuture<'static, ()>>,
 }
@@ -59,8 +55,8 @@ pub(crate) struct Keys<K, E> {
     pub(crate) errors: ErrorCloner<E>,
 }
 
-impl<K, E, L, F, S, V> BulkDriver<K, E, L, F, S, V> {
-    pub(crate) fn in_place(keys: Keys<K, E>, body: BulkBody<L, F, S, V>) -> Self {
+impl<K, E, L, F, V> BulkDriver<K, E, L, F, V> {
+    pub(crate) fn in_place(keys: Keys<K, E>, body: BulkBody<L, F, V>) -> Self {
         Self { keys, body, detach: None }
     }
 
@@ -77,33 +73,32 @@ impl<K, E, L, F, S, V> BulkDriver<K, E, L, F, S, V> {
     }
 }
 
-impl<K, L, F, S, V, M> BulkDriver<K, Error, L, F, S, V>
+impl<K, L, F, V, M> BulkDriver<K, Error, L, F, V>
 where
     K: Eq + Hash + Clone + Send + 'static,
     F: Future<Output = Result<M, Error>> + MaybeSend + 'static,
     M: IntoIterator<Item = (K, V)>,
-    S: FnMut(K, Unfinished, ReadStamp) -> CacheResult<bool> + Clone + Send + 'static,
     V: MemoryValue,
 {
-    pub(crate) fn adoptable(keys: Keys<K, Error>, body: BulkBody<L, F, S, V>) -> Self {
+    pub(crate) fn adoptable(keys: Keys<K, Error>, body: BulkBody<L, F, V>) -> Self {
         Self { keys, body, detach: Some(Self::detach) }
     }
 
     /// Takes the future of the loader for the background. The closure stays, because it may borrow.
     fn detach(&mut self, run: BulkRun) -> BoxFuture<'static, ()> {
         let load: fn(&str, Vec<K>, bool) -> F = |_, _, _| unreachable!("an adopted load has begun");
-        let BulkBody { future, store, format, .. } = &mut self.body;
-        let body = BulkBody { load, future: future.take(), store: store.clone(), format: *format };
+        let BulkBody { future, format, .. } = &mut self.body;
+        let body = BulkBody { load, future: future.take(), format: *format };
         let keys = Keys { run, all: std::mem::take(&mut self.keys.all), errors: self.keys.errors };
         Box::pin(sendable!(BulkDriver::in_place(keys, body).map(drop)))
     }
 }
 
-impl<K, E, L, F, S, V> Unpin for BulkDriver<K, E, L, F, S, V> {}
+impl<K, E, L, F, V> Unpin for BulkDriver<K, E, L, F, V> {}
 
-impl<K: Eq + Hash + Clone, E, L, F, S, V> Future for BulkDriver<K, E, L, F, S, V>
+impl<K: Eq + Hash + Clone, E, L, F, V> Future for BulkDriver<K, E, L, F, V>
 where
-    BulkBody<L, F, S, V>: BulkSource<K, E>,
+    BulkBody<L, F, V>: BulkSource<K, E>,
 {
     type Output = Result<KeyedEntries<K>, E>;
 
@@ -113,7 +108,7 @@ where
     }
 }
 
-impl<K, E, L, F, S, V> Drop for BulkDriver<K, E, L, F, S, V> {
+impl<K, E, L, F, V> Drop for BulkDriver<K, E, L, F, V> {
     fn drop(&mut self) {
         // Without a future of the loader, there is nothing to cancel or to continue.
         if self.body.future.is_none() {
@@ -154,22 +149,19 @@ pub(crate) trait BulkSource<K, E>: Cancel {
 
     /// Adds the rows when the loader returns. Its future is dropped when it returns or panics.
     fn poll(&mut self, rows: &mut Values<K, Unfinished>, context: &mut Context<'_>) -> Poll<Result<(), E>>;
-
-    fn store(&mut self, key: K, value: Unfinished, read_stamp: ReadStamp) -> CacheResult<bool>;
 }
 
-impl<L, F, S, V> Cancel for BulkBody<L, F, S, V> {
+impl<L, F, V> Cancel for BulkBody<L, F, V> {
     fn cancel(&mut self) {
         self.future = None;
     }
 }
 
-impl<K: Eq + Hash, E, L, F, S, V, M> BulkSource<K, E> for BulkBody<L, F, S, V>
+impl<K: Eq + Hash, E, L, F, V, M> BulkSource<K, E> for BulkBody<L, F, V>
 where
     L: FnMut(&str, Vec<K>, bool) -> F,
     F: Future<Output = Result<M, E>>,
     M: IntoIterator<Item = (K, V)>,
-    S: FnMut(K, Unfinished, ReadStamp) -> CacheResult<bool>,
 {
     fn start(&mut self, first_key: &str, keys: Vec<K>, bypasses: bool) {
         self.future = Some(Box::pin((self.load)(first_key, keys, bypasses)));
@@ -193,10 +185,6 @@ where
                 Poll::Pending
             }
         }
-    }
-
-    fn store(&mut self, key: K, value: Unfinished, read_stamp: ReadStamp) -> CacheResult<bool> {
-        (self.store)(key, value, read_stamp)
     }
 }
 
@@ -249,14 +237,6 @@ impl<K: Eq + Hash + Clone, E> BulkLoader for Lent<'_, K, E> {
         let spellings = Spellings::default();
         let found = found.iter().map(|&at| &self.keys[at]);
         missing.iter().map(|&at| spellings.resemble(&self.keys[at], found.clone())).collect()
-    }
-
-    fn store_rows(&mut self, read_stamp: ReadStamp, report: &dyn Fn(Error)) {
-        for (key, value) in self.rows.drain() {
-            if let Err(error) = self.body.store(key, value, read_stamp) {
-                report(error);
-            }
-        }
     }
 
     fn error(&mut self) -> &mut dyn ErrorSlot {
