@@ -25,6 +25,26 @@ pub(crate) fn generic_of_std(name: &str) -> Option<(&str, &str)> {
     Some((path.rsplit(':').next()?, arguments))
 }
 
+/// The types in a list of arguments or fields, without lifetimes. `list` begins after the opening bracket.
+/// The length of an array counts as an argument.
+pub(crate) fn arguments(list: &str) -> impl Iterator<Item = &str> {
+    let mut depth = 0_usize;
+    let mut previous = ' ';
+    let is_separator = move |next: char| {
+        let is_after_dash = std::mem::replace(&mut previous, next) == '-';
+        match next {
+            '<' | '(' | '[' => depth += 1,
+            // The arrow of a function is no bracket.
+            '>' if is_after_dash => {}
+            '>' | ')' | ']' | ',' | ';' if depth == 0 => return true,
+            '>' | ')' | ']' => depth -= 1,
+            _ => {}
+        }
+        false
+    };
+    list.split(is_separator).map(str::trim).filter(|name| !name.is_empty() && !name.starts_with('\''))
+}
+
 /// Whether the type is made only of primitives and types of the standard library.
 pub(crate) fn is_only_of_std(name: &str) -> bool {
     paths_outside_std(name).next().is_none()

@@ -2,7 +2,9 @@
 
 #![allow(clippy::unnecessary_wraps, reason = "the wrappers are what is tested")]
 
-use std::collections::HashMap;
+use std::borrow::Cow;
+use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU8, Ordering::SeqCst};
 use std::time::Duration;
 
@@ -151,4 +153,128 @@ async fn an_ok_that_postcard_cannot_encode_is_stored() {
         cache.get_or_insert_with("flat", hydracache::CacheOptions::new(), load).await.unwrap().unwrap();
     }
     assert_eq!(cache.stats().loads, 1);
+}
+
+/// An error without serde.
+#[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord)]
+struct Opaque;
+
+type Fetched<T> = Result<T, Opaque>;
+
+/// Requires that a function with this return type stores its second value, and not its first. That has an
+/// error in place of `$answer`.
+macro_rules! assert_seen {
+    ($(|$answer:ident| -> $type:ty $value:block)*) => {$({
+        #[cached(skip(source))]
+        fn call(source: &Source) -> $type {
+            let $answer = source.request().map_err(|_| Default::default());
+            $value
+        }
+        let source = Source::default();
+        isolated_sync(|| {
+            (0..3).for_each(|_| _ = call(&source));
+            assert_eq!((source.0.load(SeqCst), call::stats().not_stored), (2, 0), stringify!($type));
+        });
+    })*};
+}
+
+#[test]
+fn an_error_in_a_container_or_a_tuple_is_not_stored() {
+    type Answers = (u8, Vec<(String, Answer)>);
+    assert_seen! {
+        |answer| -> Vec<Answer> { vec![Ok(1), answer, Ok(2)] }
+        |answer| -> Result<(u8, Answer), ()> { Ok((1, answer)) }
+        |answer| -> (Answer, Answer) { (Ok(1), answer) }
+        |answer| -> HashMap<u8, Option<Answer>> { [(1, None), (2, Some(answer))].into() }
+        |answer| -> BTreeMap<Answer, u8> { [(answer, 1)].into() }
+        |answer| -> Arc<Answer> { Arc::new(answer) }
+        |answer| -> (Cow<'static, [Answer]>,) { (vec![answer].into(),) }
+        |answer| -> [Answer; 2] { [Ok(1), answer] }
+        |answer| -> Vec<Result<Vec<Answer>, ()>> { vec![Ok(vec![answer])] }
+        |answer| -> Answers { (1, vec![(String::new(), answer)]) }
+    }
+}
+
+#[test]
+fn an_error_in_a_container_or_a_tuple_needs_no_serde() {
+    type OfAll = Arc<[Option<Fetched<u8>>]>;
+    type ApiResult<T> = Result<T, Opaque>;
+    assert_seen! {
+        |answer| -> Vec<Result<u8, Opaque>> { vec![Ok(1), answer] }
+        |answer| -> OfAll { [None, Some(answer)].into() }
+        |answer| -> Box<VecDeque<BTreeSet<Fetched<u8>>>> { Box::new([[answer].into()].into()) }
+        |answer| -> Vec<(u8, Result<u8, Opaque>)> { vec![(1, Ok(1)), (2, answer)] }
+        |answer| -> (Result<u8, Opaque>, u8, [ApiResult<u8>; 1]) { (Ok(1), 2, [answer]) }
+        |answer| -> ApiResult<BTreeMap<u8, (ApiResult<u8>,)>> { Ok([(1, (answer,))].into()) }
+        |answer| -> Result<Result<Vec<Result<u8, Opaque>>, Opaque>, ()> { Ok(Ok(vec![answer])) }
+    }
+}
+
+#[tokio::test]
+async fn an_async_bulk_function_stores_the_keys_whose_lists_have_no_error() {
+    #[cached(bulk = ids)]
+    async fn stocks(ids: &[u8]) -> Result<HashMap<u8, Vec<(u8, Result<u8, Opaque>)>>, ()> {
+        Ok(ids.iter().map(|id| (*id, vec![(0, id.checked_sub(1).ok_or(Opaque))])).collect())
+    }
+    isolated(async {
+        assert_eq!(stocks(&[0, 1]).await.unwrap().len(), 2);
+        assert_eq!([&0, &1].map(stocks::peek), [None, Some(vec![(0, Ok(0))])]);
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn the_manual_api_looks_into_containers() {
+    let cache = HydraCache::local().build();
+    let is_stored = async |key: &str, options, answer: Answer| {
+        let load = || async { (7_u8, HashMap::from([(1_u8, vec![Ok(1), answer])])) };
+        cache.get_or_insert_with(key, options, load).await.unwrap();
+        cache.contains_key(key).await
+    };
+    assert!(!is_stored("error", CacheOptions::new(), Err(String::new())).await);
+    assert!(is_stored("value", CacheOptions::new(), Ok(2)).await);
+    assert!(is_stored("wanted", CacheOptions::new().cache_inner_errors(), Err(String::new())).await);
+}
+
+#[test]
+fn a_result_that_is_only_named_or_in_a_struct_is_stored() {
+    #[derive(Clone, serde::Serialize, serde::Deserialize)]
+    struct Job<T>(T);
+    type Rule = Arc<dyn Fn(u8) -> Answer + Send + Sync>;
+
+    #[cached]
+    fn rules() -> Vec<(Rule, fn() -> Answer, Result<u8, Opaque>)> {
+        vec![(Arc::new(Ok), || Ok(1), Ok(1))]
+    }
+    #[cached]
+    fn channel() -> (u8, std::sync::mpsc::Sender<Result<u8, Opaque>>) {
+        (1, std::sync::mpsc::channel().0)
+    }
+    #[cached]
+    fn jobs() -> Vec<(Job<Answer>, Answer)> {
+        vec![(Job(Err(String::new())), Ok(1))]
+    }
+    #[cached(cache_inner_errors)]
+    fn verdicts() -> Vec<Answer> {
+        vec![Err(String::new())]
+    }
+
+    isolated_sync(|| {
+        (0..2).for_each(|_| _ = (rules(), channel(), jobs(), verdicts()));
+        let all = [rules::stats(), channel::stats(), jobs::stats(), verdicts::stats()];
+        assert_eq!(all.map(|stats| stats.loads), [1; 4]);
+    });
+}
+
+#[test]
+fn a_result_that_nothing_can_see_is_reported_and_not_stored() {
+    #[cached]
+    fn behind_alias() -> (u8, Fetched<u8>) {
+        (1, Ok(1))
+    }
+    isolated_sync(|| {
+        (0..2).for_each(|_| _ = behind_alias());
+        assert_eq!(behind_alias::stats().loads, 2);
+        assert!(Runtime::current().problems().concat().contains("Write each `Result`"));
+    });
 }

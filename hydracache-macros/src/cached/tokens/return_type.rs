@@ -8,7 +8,7 @@ use super::runtime_at;
 use crate::cached::args::Returns;
 use crate::cached::signature::Signature;
 use crate::diagnostics::generated;
-use crate::parsing::types::{borrowed, type_argument};
+use crate::parsing::types::borrowed;
 use crate::parsing::values::mentions;
 
 /// The return type of the function as a type of the runtime that can divide it into value and error. Its
@@ -130,11 +130,6 @@ pub(crate) fn is_plain(output: &Type) -> bool {
         Type::Macro(_) | Type::Verbatim(_) => false,
         _ => last_segment(output).is_none_or(|name| PLAIN.contains(&name.to_string().as_str())),
     }
-}
-
-/// Whether a value may be a `Result`, or have one inside `Some`.
-pub(super) fn may_hold_error(value: &Type) -> bool {
-    type_argument(value, "Option").map_or(!is_plain(value), may_hold_error)
 }
 
 /// Whether a type is spelled as an `Option`.
