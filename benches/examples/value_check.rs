@@ -1,5 +1,5 @@
 //! Stores lists in Redis, so that valgrind can count what the check of each value costs. The cache compares a
-//! decoded value with its original through `PartialEq`, or else through the text of `Debug`.
+//! decoded value with its original through `PartialEq`, and through the text of `Debug`.
 //!
 //! The arguments are the URL of a server, and `debug` or `partial-eq`.
 
@@ -52,6 +52,8 @@ async fn main() -> Result<(), Box<dyn Error>> {
         [url, check] if check == "partial-eq" => (url, true),
         _ => return Err("usage: value_check REDIS_URL debug|partial-eq".into()),
     };
+    // Otherwise `Debug` would be compared too.
+    hydracache::value::share_anyway::<Compared>();
     let tier = RedisTier::connect(url).prefix(format!("value-check-{}", process::id()));
     let cache = HydraCache::local().tier(tier).tier_timeout(TIMEOUT).build();
     cache.catch_up().await?;

@@ -52,7 +52,8 @@ pub(crate) fn is_only_of_std(name: &str) -> bool {
 
 /// The paths in the name of a type, without primitives and types of the standard library.
 pub(crate) fn paths_outside_std(name: &str) -> impl Iterator<Item = &str> {
-    let paths = name.split(|c| !is_of_word(c) && c != ':');
+    // A type that is declared in an async function has `{{closure}}` in its path.
+    let paths = name.split(|c| !is_of_word(c) && !matches!(c, ':' | '{' | '}'));
     // Only a primitive has no module.
     paths.filter(|path| path.contains(':') && !is_of_std(path))
 }

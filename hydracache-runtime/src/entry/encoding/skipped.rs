@@ -29,9 +29,12 @@ static SHARED_ANYWAY: PlainMutex<Vec<&'static str>> = PlainMutex::new(Vec::new()
 /// Lets values with a `T` leave their process, although serde skips a field of `T`, or although `T` has
 /// neither `PartialEq` nor `Debug` to check that. Other processes get the default of a skipped field.
 ///
-/// Call it at start-up in each process. `T` is the struct that the warning names, or the whole cached type.
-/// A generic struct needs type arguments here, and is then shared with any arguments. A value that differs by
-/// `PartialEq` or `Debug` still stays in its process.
+/// Call it at start-up in each process. `T` is the type that the warning names, or the whole cached type. A
+/// generic struct needs type arguments here, and is then shared with any arguments.
+///
+/// A value that differs by `PartialEq` still stays in its process. So does one that has only `Debug`, and
+/// differs by that. With both traits, `Debug` is no longer compared once this was called for the cached type,
+/// or for each type in its name that is not of `std`. That also makes its stores faster.
 ///
 /// ```
 /// # mod hydracache { pub use hydracache_runtime as value; }
