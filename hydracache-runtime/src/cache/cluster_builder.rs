@@ -70,7 +70,7 @@ impl ClusterBuilder {
         self
     }
 
-    /// Sets the capacity in entries (default 10,000).
+    /// Sets the capacity in entries, as [`LocalBuilder::max_capacity`] does (default 10,000, and about 1 GB).
     pub fn near_cache_capacity(mut self, entries: u64) -> Self {
         self.local = self.local.max_capacity(entries);
         self

@@ -24,6 +24,8 @@ pub(crate) struct CacheConfig {
     pub(crate) in_bytes: bool,
     /// Also 0 for a custom store, whose capacity is not known.
     pub(crate) capacity: u64,
+    /// The cache has no stated size, so a large value counts as several entries.
+    pub(crate) has_default_size: bool,
     /// A size of the cache is zero.
     pub(crate) has_no_room: bool,
     /// Not used with a custom store.

@@ -6,8 +6,11 @@
 use std::any::type_name;
 use std::fmt::{self, Display};
 use std::mem::needs_drop;
+use std::sync::Arc;
 
 use serde::ser::{self, Serialize};
+
+use super::numbers::Kind;
 
 /// What an allocator needs beside the bytes of an allocation.
 const ALLOCATION: usize = 16;
@@ -24,21 +27,34 @@ const DYNAMIC: usize = 48;
 /// A string up to this length may be a serialized id or date, which does not allocate.
 const SHORT_TEXT: usize = 64;
 
-/// How many levels of a value are counted.
+/// How much of a value is counted.
 #[derive(Clone, Copy)]
-pub(crate) struct Depth(u32);
+pub(crate) struct Reach {
+    /// The levels that are left.
+    levels: u32,
+    /// The bytes that are left. Once they are used up, no further part is entered.
+    bytes: usize,
+    /// The program has not asked for a weight. So the walk leaves out what is behind a lock, which the caller
+    /// may hold, and it formats no date or id.
+    is_rough: bool,
+}
 
-impl Depth {
-    /// As many as the stack allows.
-    pub(crate) const ALL: Self = Self(512);
+impl Reach {
+    /// As many levels as the stack allows.
+    pub(crate) const ALL: Self = Self { levels: 512, bytes: usize::MAX, is_rough: false };
 
     /// For values that may share parts with each other. Following all of those can take exponential time.
-    pub(crate) const SHALLOW: Self = Self(5);
+    pub(crate) const SHALLOW: Self = Self { levels: 5, ..Self::ALL };
+
+    /// For a walk that each miss takes. It needs little stack, and ends after about this many bytes.
+    pub(crate) fn rough(self, bytes: usize) -> Self {
+        Self { levels: self.levels.min(64), bytes, is_rough: true }
+    }
 }
 
 /// The bytes that a value needs, with its allocations.
-pub(super) fn of<T: Serialize>(value: &T, Depth(depth): Depth) -> usize {
-    let size = Scale { depth, known: ("", 0) }.part(value);
+pub(super) fn of<T: Serialize>(value: &T, reach: Reach) -> usize {
+    let size = Scale { reach, known: ("", 0), is_in_place: false }.part(value);
     size.inline.saturating_add(size.heap)
 }
 
@@ -56,10 +72,11 @@ struct Size {
 /// A serializer that writes nothing, and returns the [`Size`] of what it is shown.
 #[derive(Clone, Copy)]
 struct Scale {
-    /// The levels that are left.
-    depth: u32,
+    reach: Reach,
     /// The name and the size of the nearest type whose size is exact. A tree contains itself.
     known: (&'static str, usize),
+    /// The part owns no memory, and is no pointer.
+    is_in_place: bool,
 }
 
 /// How a collection arranges its elements.
@@ -86,15 +103,27 @@ impl Scale {
     /// Weighs one part. This function is compiled for each type, so it leaves the arithmetic to others.
     fn part<T: Serialize + ?Sized>(self, part: &T) -> Size {
         let kind = (type_name::<T>(), size_of_val(part));
-        let shown = if self.depth > 0 { part.serialize(self.inside(&kind)) } else { Err(fmt::Error) };
+        let shown = match self.inside(&kind, needs_drop::<T>()) {
+            Some(scale) => part.serialize(scale),
+            None => Err(fmt::Error),
+        };
         self.corrected(&kind, needs_drop::<T>(), &shown)
     }
 
-    /// The scale for the content of a part with this type name and size. The size of a reference says nothing
-    /// about its target, so the known type then stays.
+    /// The scale for the content of a part with this type name and size. `None` if that is out of reach.
     #[inline]
-    fn inside(self, &(name, exact): &(&'static str, usize)) -> Self {
-        Self { depth: self.depth - 1, known: if name.starts_with('&') { self.known } else { (name, exact) } }
+    fn inside(self, &(name, exact): &(&'static str, usize), owns_memory: bool) -> Option<Self> {
+        let Reach { levels, bytes, is_rough } = self.reach;
+        if levels == 0 || bytes == 0 || (is_rough && may_lock(name)) {
+            return None;
+        }
+        // The size of a reference says nothing about its target, so the known type then stays.
+        let is_reference = name.starts_with('&');
+        Some(Self {
+            reach: Reach { levels: levels - 1, ..self.reach },
+            known: if is_reference { self.known } else { (name, exact) },
+            is_in_place: !owns_memory && !is_reference && exact != POINTER,
+        })
     }
 
     /// Combines what a part has `shown` to the serializer with the name and the exact size of its type.
@@ -116,7 +145,7 @@ impl Scale {
             return Size { inline: known_size, ..shown };
         }
         // A type that shows only a number or a string, but is neither, may hold values of any kind.
-        let may_be_dynamic = shown.is_bare && name.contains("::") && name != type_name::<String>();
+        let may_be_dynamic = shown.is_bare && name != type_name::<String>() && name.contains("::");
         if may_be_dynamic { Size { inline: DYNAMIC, ..shown } } else { shown }
     }
 
@@ -128,6 +157,22 @@ impl Scale {
     fn variant(self) -> Parts {
         Parts { size: Size::inline(POINTER), ..self.begin(Layout::Fields) }
     }
+}
+
+/// Whether the `Serialize` of the type with this name is known to take a lock. It compares only prefixes,
+/// which the optimiser can do at compile time.
+#[inline]
+fn may_lock(name: &str) -> bool {
+    let name = name.strip_prefix('&').unwrap_or(name);
+    let name = name.strip_prefix(before_argument(type_name::<Arc<u8>>())).unwrap_or(name);
+    name.starts_with("std::sync::") || name.starts_with("lock_api::") || name.starts_with("dashmap::")
+}
+
+/// The name of a type such as `Arc<u8>`, up to its argument. `std` may move its types, so no path is spelled
+/// out.
+#[inline]
+fn before_argument(name: &str) -> &str {
+    name.strip_suffix("u8>").unwrap_or(name)
 }
 
 impl Size {
@@ -168,8 +213,15 @@ fn allocation(bytes: usize) -> usize {
 impl Layout {
     /// Guesses the layout from the name of the type, because serde does not tell the kinds of collections
     /// apart.
-    fn of<Collection>() -> Self {
-        let name = type_name::<Collection>().split('<').next().unwrap_or_default();
+    #[inline]
+    fn of(collection: &str) -> Self {
+        // The most common collection is spared the search.
+        let is_vec = collection.starts_with(before_argument(type_name::<&Vec<u8>>()));
+        if is_vec { Self::List } else { Self::search(collection) }
+    }
+
+    fn search(collection: &str) -> Self {
+        let name = collection.split('<').next().unwrap_or_default();
         if name.contains("BTree") {
             Self::Tree
         } else if name.contains("Map") || name.contains("Set") {
@@ -190,6 +242,22 @@ impl Parts {
             _ => self.size.inline.max(part.inline),
         };
         self.count += 1;
+        let reach = &mut self.scale.reach;
+        reach.bytes = reach.bytes.saturating_sub(part.inline.saturating_add(part.heap));
+    }
+
+    /// Adds all elements without a visit, if they are numbers and their `count` is exact. Returns whether it
+    /// did. So a file in a `Vec<u8>` is not read byte by byte.
+    #[inline]
+    fn add_numbers(&mut self, element: &str, count: (usize, Option<usize>)) -> bool {
+        let Some(kind) = Kind::named(element.strip_prefix('&').unwrap_or(element)) else { return false };
+        let (least, most) = count;
+        if most != Some(least) {
+            return false;
+        }
+        self.size.inline = kind.width();
+        self.count = least;
+        true
     }
 
     fn add_part<T: Serialize + ?Sized>(&mut self, part: &T) {
@@ -256,6 +324,9 @@ impl ser::Serializer for Scale {
     }
 
     fn collect_str<T: Display + ?Sized>(self, value: &T) -> Weighed {
+        if self.reach.is_rough && self.is_in_place {
+            return Ok(Size::default());
+        }
         let mut text = String::new();
         fmt::write(&mut text, format_args!("{value}"))?;
         self.serialize_str(&text)
@@ -300,15 +371,9 @@ impl ser::Serializer for Scale {
     }
 
     fn collect_seq<I: IntoIterator<Item: Serialize>>(self, elements: I) -> Weighed {
-        let mut parts = self.begin(Layout::of::<I>());
-        let mut elements = elements.into_iter();
-        // A file in a `Vec<u8>` need not be read byte by byte.
-        if type_name::<I::Item>() == type_name::<&u8>() {
-            if let Some(first) = elements.next() {
-                parts.add_part(&first);
-            }
-            parts.count += elements.count();
-        } else {
+        let mut parts = self.begin(Layout::of(type_name::<I>()));
+        let elements = elements.into_iter();
+        if !parts.add_numbers(type_name::<I::Item>(), elements.size_hint()) {
             elements.for_each(|element| parts.add_part(&element));
         }
         Ok(parts.finish())
@@ -333,7 +398,7 @@ impl ser::Serializer for Scale {
     }
 
     fn collect_map<K: Serialize, V: Serialize, I: IntoIterator<Item = (K, V)>>(self, entries: I) -> Weighed {
-        let mut parts = self.begin(Layout::of::<I>());
+        let mut parts = self.begin(Layout::of(type_name::<I>()));
         for (key, value) in entries {
             ser::SerializeMap::serialize_entry(&mut parts, &key, &value)?;
         }

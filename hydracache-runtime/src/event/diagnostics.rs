@@ -18,7 +18,8 @@ pub struct CacheDiagnostics {
     pub stale_entries: u64,
     /// Expired or invalidated entries that the sweeper has not removed yet.
     pub dead_entries: u64,
-    /// The total weight of the entries: their number, or their bytes in a cache limited by bytes.
+    /// The total weight of the entries: their number, or their bytes in a cache limited by bytes. In a cache
+    /// without a stated size, a large value counts as several entries.
     pub weight: u64,
     /// The maximum weight; 0 with a custom store.
     pub capacity: u64,

@@ -57,7 +57,8 @@ impl Partition {
         let weight = size.weight();
         // A single value may take the whole partition.
         let min_entry_weight = if size.is_in_bytes() { weight } else { 1 };
-        let capacity = Capacity { weight, estimated_entries: 0, min_entry_weight };
+        let capacity =
+            Capacity { weight, estimated_entries: 0, min_entry_weight, in_bytes: size.is_in_bytes() };
         let most_shards = if weight <= EXACT_UP_TO { 1 } else { MAX_SHARDS };
         let store = ClockStore::with_shards(capacity, most_shards);
         Self { namespace: namespace.into(), size, store, sampler: Sampler::default(), next: OnceBox::new() }

@@ -6,6 +6,7 @@
 #![cfg(all(feature = "test-util", feature = "toml"))]
 #![allow(clippy::unwrap_used, reason = "a test that unwraps what is not there has failed")]
 
+mod default_size;
 mod long_arguments;
 #[cfg(target_os = "linux")]
 mod merged_stacks;

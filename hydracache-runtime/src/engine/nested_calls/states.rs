@@ -19,16 +19,16 @@
 //! - That reuse lasts as long as the slowest load of the recursion took. A later load reuses the state only
 //!   if that load inherits its expiry.
 
-use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::atomic::Ordering::Relaxed;
 
 use crate::base::sync::Arc;
 use crate::base::time::clock::Tick;
 use crate::dependency::{Dependencies, Kind, has_prefix, name_prefix};
+use crate::engine::Engine;
 use crate::engine::claims::claim::Claim;
 use crate::engine::claims::recursion::{Expired, KeptState, Recursions, States};
-use crate::engine::{Engine, untracked_sync};
-use crate::entry::{Depth, Entry};
+use crate::engine::new_entry::{BYTES_PER_ENTRY, weigh_unnoticed};
+use crate::entry::{Entry, Reach};
 use crate::key::tag::TagVersion;
 use crate::key::{version_of, without_version};
 use crate::memory::Size;
@@ -92,7 +92,9 @@ impl Room {
     /// How much of this room a state takes.
     fn weigh(self, entry: &Entry, states: &States) -> u64 {
         match self {
-            // Each entry of such a cache weighs 1, so the value that was measured last stands for this one.
+            // It counts as several entries, because its value is large.
+            Self::Default if entry.weight() > 1 => u64::from(entry.weight()) * u64::from(BYTES_PER_ENTRY),
+            // A weight of 1 says little, so the value that was measured last stands for this one.
             Self::Default => STATE_BYTES + states.value_bytes.load(Relaxed),
             // An entry that is too large, or could not be weighed, has no weight.
             _ if entry.weight() == 0 => STATE_BYTES,
@@ -258,8 +260,9 @@ impl Claim {
             reuse.record_load(self.key.hash_value());
             return;
         }
-        // Up to its capacity, the cache holds values of any size anyway.
-        let fits = matches!(room, Room::Default) && count <= self.engine.config().capacity;
+        // Up to its capacity, the cache holds all values that count as one entry anyway.
+        let fits =
+            matches!(room, Room::Default) && entry.weight() <= 1 && count <= self.engine.config().capacity;
         let weight = if fits { STATE_BYTES } else { room.weigh(entry, states) };
         let before = states.weight.fetch_add(weight, Relaxed);
         // Only one state passes each limit, so each step below is taken once.
@@ -284,17 +287,11 @@ impl Claim {
         count.checked_sub(self.latest_states()).is_some_and(|beyond| beyond % MEASURED == 1)
     }
 
-    /// The bytes of a value, if they can be known. Nobody has asked for this call of `Serialize`, so its
-    /// panic must not reach the caller.
+    /// The bytes of a value, if they can be known.
     fn measure(&self, entry: &Entry) -> Option<u64> {
         let bytes = match self.settings.weight {
             Some(stated) => stated.into(),
-            None if entry.stored.may_own_memory() => {
-                // Cached calls inside `Serialize` are no dependencies of the loader around this one.
-                let weigh = AssertUnwindSafe(|| untracked_sync(|| entry.stored.weigh(Depth::SHALLOW)));
-                let Ok(Ok(bytes)) = catch_unwind(weigh) else { return None };
-                bytes as u64
-            }
+            None if entry.stored.may_own_memory() => weigh_unnoticed(&entry.stored, Reach::SHALLOW)? as u64,
             None => size_of_val(&entry.stored) as u64,
         };
         Some(MAX_BYTES.min(bytes))

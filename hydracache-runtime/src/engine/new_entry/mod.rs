@@ -5,7 +5,7 @@
 //! | `validation.rs` | the limits of options |
 //! | `settings.rs` | the options of a call, completed by the defaults of its cache |
 //! | `spec.rs` | what is known of an entry besides its value, and when it expires |
-//! | `weight.rs` | its bytes, and whether it is too large |
+//! | `weight.rs` | what it counts against the capacity, and whether it is too large |
 
 mod settings;
 mod spec;
@@ -15,6 +15,8 @@ mod weight;
 pub(crate) use self::settings::{EntrySettings, Inherits};
 pub(crate) use self::spec::{EntrySpec, Life};
 pub(crate) use self::validation::{MAX_TTL, check_computed, check_idle, check_jitter, check_lag, check_ttl};
+pub(crate) use self::weight::MOST_ENTRIES_OF_VALUE;
+pub(super) use self::weight::{BYTES_PER_ENTRY, weigh_unnoticed};
 use super::{Engine, ReadStamp};
 use crate::base::error::Error;
 use crate::base::fault_injection::{PlantedBug, planted};
@@ -77,7 +79,11 @@ impl Engine {
         read_stamp: ReadStamp,
         spec: &mut EntrySpec,
     ) -> Result<Arc<Entry>, (Arc<Entry>, Error)> {
-        let weight = if self.is_in_bytes(key) { self.weigh(key, &new, spec) } else { Ok(1) };
+        let weight = if self.is_in_bytes(key) {
+            self.weigh(key, &new, spec)
+        } else {
+            Ok(self.count_entries(key, &new, spec))
+        };
         let ReadStamp { stamp, reading, at } = read_stamp;
         if learned::missed_since(reading) {
             // The new entry may have a tag that writes did not know of when its source was read.

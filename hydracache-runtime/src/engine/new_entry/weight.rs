@@ -1,11 +1,14 @@
-//! The bytes that a new entry counts with, and whether it is too large.
+//! What a new entry counts against the capacity, and whether it is too large.
+
+use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use super::spec::EntrySpec;
 use crate::base::error::{Error, ErrorKind};
 use crate::base::sync::Arc;
 use crate::dependency::Dependencies;
-use crate::engine::Engine;
-use crate::entry::{Depth, Unfinished};
+use crate::engine::{Engine, untracked_sync};
+use crate::entry::content::Content;
+use crate::entry::{Reach, Unfinished};
 use crate::key::tag::EntryTags;
 use crate::key::{Key, without_arguments};
 
@@ -14,6 +17,26 @@ const ENTRY_OVERHEAD: usize = 240;
 
 /// Estimated memory of a tag besides its name: 24 bytes, and an allocation for a long name.
 const TAG_OVERHEAD: usize = 64;
+
+/// In a cache without a stated size, a value counts as one entry for each such part. So 10,000 entries hold
+/// about 1 GB.
+pub(in crate::engine) const BYTES_PER_ENTRY: u32 = 100_000;
+
+/// The most entries that one value counts as, so that none is too large for such a cache.
+pub(crate) const MOST_ENTRIES_OF_VALUE: u32 = 1_000;
+
+/// A value with more levels of loaders below it is probably the state of a recursion, and shares its parts
+/// with other states.
+const USUAL_NESTING: u8 = 8;
+
+/// The bytes of a value, if they can be known. The program has not asked for this call of `Serialize`. So a
+/// panic must not reach the caller, and cached calls in it are no dependencies of a loader.
+pub(in crate::engine) fn weigh_unnoticed(content: &dyn Content, reach: Reach) -> Option<usize> {
+    if !content.has_weight() {
+        return None;
+    }
+    catch_unwind(AssertUnwindSafe(|| untracked_sync(|| content.weigh(reach)))).ok()?.ok()
+}
 
 impl Engine {
     /// Whether the entry of a key counts with its bytes, and not as one.
@@ -31,6 +54,30 @@ impl Engine {
         }
     }
 
+    /// As how many entries a new one counts, where the capacity is in entries.
+    #[inline]
+    pub(super) fn count_entries(&self, key: Key<'_>, new: &Unfinished, spec: &EntrySpec) -> u32 {
+        let is_one =
+            !self.config.has_default_size || (spec.settings.weight.is_none() && new.content().is_flat());
+        if is_one { 1 } else { self.count_by_bytes(key, new, spec) }
+    }
+
+    #[inline(never)]
+    fn count_by_bytes(&self, key: Key<'_>, new: &Unfinished, spec: &EntrySpec) -> u32 {
+        let has_own_size = self.memory.partitions.of(key).is_some();
+        if has_own_size {
+            return 1;
+        }
+        let bytes = spec.settings.weight.unwrap_or_else(|| {
+            let is_state = spec.dependencies.as_ref().is_some_and(|all| all.depth() > USUAL_NESTING);
+            let reach = if is_state { Reach::SHALLOW } else { Reach::ALL };
+            let most_bytes = (MOST_ENTRIES_OF_VALUE * BYTES_PER_ENTRY) as usize;
+            let bytes = weigh_unnoticed(new.content(), reach.rough(most_bytes)).unwrap_or(0);
+            u32::try_from(bytes).unwrap_or(u32::MAX)
+        });
+        bytes.div_ceil(BYTES_PER_ENTRY).clamp(1, MOST_ENTRIES_OF_VALUE)
+    }
+
     /// The bytes of a new entry. Fails if its value cannot be weighed, or if it is larger than its function
     /// or its cache allows.
     #[inline(never)]
@@ -39,7 +86,7 @@ impl Engine {
         let key = key.as_str();
         let value = match spec.settings.weight {
             Some(weight) => u64::from(weight),
-            None => new.content().weigh(Depth::ALL).map_err(|error| error.about(key))? as u64,
+            None => new.content().weigh(Reach::ALL).map_err(|error| error.about(key))? as u64,
         };
         let weight = Self::with_overhead(value, key, &spec.tags, spec.dependencies.as_ref());
         let limit = match own_size {

@@ -3,7 +3,7 @@
 use crate::base::sync::{Arc, Ordering};
 use crate::base::time::clock::Tick;
 use crate::engine::Engine;
-use crate::entry::{Depth, Entry};
+use crate::entry::{Entry, Reach};
 use crate::key::{KeyRef, StoreKey};
 
 /// Whether a stored entry can still be returned.
@@ -72,7 +72,7 @@ impl Engine {
         if self.is_in_bytes(key.into()) {
             return u64::from(entry.weight());
         }
-        let value = entry.stored.weigh(Depth::ALL).unwrap_or(0);
+        let value = entry.stored.weigh(Reach::ALL).unwrap_or(0);
         Self::with_overhead(value as u64, key, &entry.tags, entry.dependencies())
     }
 }

@@ -46,6 +46,7 @@ macro_rules! kinds {
 
         impl Kind {
             /// The kind of the type with this name.
+            #[inline]
             pub(super) fn named(name: &str) -> Option<Self> {
                 match name {
                     $(stringify!($type) => Some(Self::$kind),)*

@@ -82,9 +82,8 @@ struct Size {
 impl Size {
     fn new(engine: &Engine, weight: u64, entries: u64) -> Self {
         let estimated_entries = usize::try_from(entries).unwrap_or(usize::MAX);
-        // Above 1, the weight counts as bytes.
-        let min_entry_weight = 1 + u64::from(engine.config().in_bytes);
-        let capacity = store::Capacity { weight, estimated_entries, min_entry_weight };
+        let in_bytes = engine.config().in_bytes;
+        let capacity = store::Capacity { weight, estimated_entries, min_entry_weight: 1, in_bytes };
         Self { store: AnyStore::new(engine.config().eviction, capacity), hits: 0 }
     }
 

@@ -31,7 +31,7 @@ impl S3FifoStore {
             .weight_capacity(capacity.weight)
             .estimated_items_capacity(capacity.estimated_entries)
             .hot_allocation(HOT_SHARE);
-        if let Some(shards) = capacity.shards_for_bytes(capacity.min_entry_weight.saturating_mul(PER_SHARD)) {
+        if let Some(shards) = shards(capacity) {
             options.shards(usize::try_from(shards).unwrap_or(1));
         }
         let options = options.build().expect("capacity and estimate are always given");
@@ -41,6 +41,18 @@ impl S3FifoStore {
         let max_entry_weight = (cache.shard_capacity() - cache.shard_capacity() / 25).max(1);
         Self { cache, max_entry_weight }
     }
+}
+
+/// The number of shards, unless `quick_cache` may choose it by the number of cores. An entry must fit into
+/// one shard.
+fn shards(capacity: Capacity) -> Option<u64> {
+    let largest = capacity.min_entry_weight;
+    if capacity.in_bytes || largest <= 1 {
+        return capacity.shards_for_bytes(largest.saturating_mul(PER_SHARD));
+    }
+    // A tenth is spare, because only the hot part of a shard takes such an entry.
+    let most = capacity.weight / (largest + largest / 10);
+    Some(1 << most.max(1).ilog2())
 }
 
 impl fmt::Debug for S3FifoStore {
