@@ -8,7 +8,8 @@ use super::CacheEntity;
 
 /// An entity, or a container of entities: `Option`, `Result`, `Arc`, a list, a set, or the values of a map.
 ///
-/// The entry of a `#[cached]` function with such a value has the tags of all its entities.
+/// The entry of a `#[cached]` function with such a value has the tags of all its entities. If the keys of a
+/// map are derived entities too, the write of any of those invalidates it.
 #[diagnostic::on_unimplemented(
     message = "`{Self}` is neither an entity nor a container of entities",
     note = "pass the field that has the entities, as in `entity_tags(&page.items)`, and add `#[derive(HydraCacheEntity)]` to \
@@ -30,6 +31,11 @@ pub trait Entities {
     fn has_gap(&self) -> bool {
         self.entities().all(|entity| entity.cache_id().is_none())
     }
+
+    /// Visits the type name of the keys of each map. They may name further entities.
+    #[doc(hidden)]
+    #[inline]
+    fn visit_key_types(_visit: &mut dyn FnMut(&'static str)) {}
 }
 
 #[diagnostic::do_not_recommend]
@@ -43,7 +49,7 @@ impl<E: CacheEntity> Entities for E {
 }
 
 macro_rules! containers {
-    ($([$($generics:tt)*] $container:ty, $is_list:expr, |$value:ident| $members:expr;)*) => {$(
+    ($([$($generics:tt)*] $container:ty, $is_list:expr, |$value:ident| $members:expr $(, $key:ty)?;)*) => {$(
         #[diagnostic::do_not_recommend]
         impl<T: Entities $($generics)*> Entities for $container {
             type Entity = T::Entity;
@@ -57,6 +63,11 @@ macro_rules! containers {
             fn has_gap(&self) -> bool {
                 let $value = self;
                 $members.next().is_none() || $members.any(T::has_gap)
+            }
+
+            fn visit_key_types(visit: &mut dyn FnMut(&'static str)) {
+                $(visit(std::any::type_name::<$key>());)?
+                T::visit_key_types(visit);
             }
         }
     )*};
@@ -77,6 +88,6 @@ containers! {
     [] LinkedList<T>, true, |list| list.iter();
     [] BTreeSet<T>, true, |set| set.iter();
     [, S] HashSet<T, S>, true, |set| set.iter();
-    [, K] BTreeMap<K, T>, true, |map| map.values();
-    [, K, S] HashMap<K, T, S>, true, |map| map.values();
+    [, K] BTreeMap<K, T>, true, |map| map.values(), K;
+    [, K, S] HashMap<K, T, S>, true, |map| map.values(), K;
 }

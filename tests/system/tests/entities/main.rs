@@ -10,6 +10,7 @@ mod inside;
 mod large;
 mod late_waiters;
 mod lookups;
+mod map_keys;
 mod named_types;
 mod nested;
 mod not_found;
