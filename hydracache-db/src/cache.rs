@@ -7,7 +7,7 @@ use std::time::Duration;
 use hydracache_runtime::db_support::{
     KeyBuf, add_namespace, collection_of_any_row, count_as, functions_with_tags, in_any_namespace,
     instead_of_long, invalidate_exactly, is_in_memory, is_key_of_function, list_for_other_writers, or_found,
-    publish_too, state_of,
+    publish_too, start_of_wildcard, state_of,
 };
 use hydracache_runtime::{
     CacheEntity, CacheInvalidation, CacheKeyBuilder, CacheResult, CacheValue, CommitList, HydraCache,
@@ -166,6 +166,9 @@ impl DbCache {
     }
 
     /// Invalidates all results with this tag, in constant time.
+    ///
+    /// `user:*` invalidates each tag that begins with `user:`, in every namespace of the cache. To find them,
+    /// it visits each tag in memory.
     #[track_caller]
     pub fn invalidate_tag(&self, tag: impl AsRef<str>) -> WriteReceipt {
         self.invalidate_tags([tag])
@@ -311,6 +314,7 @@ impl DbCache {
         if let Some(collection) = collection_of_any_row(tag) {
             all.extend(self.tags_of(&Written::collection(collection)));
         }
+        all.extend(start_of_wildcard(tag));
         all
     }
 

@@ -1,5 +1,7 @@
 //! Decides whether the invalidations of one function reach a read, for one change.
 
+use hydracache_runtime::check_support::Row;
+
 use super::certainty::Certainty;
 use super::concern::Concern;
 use super::ids::claim::Claim;
@@ -69,6 +71,9 @@ impl<'a> Cover<'a> {
     /// Whether a tag of the write that matches `carrier`, the read or a cached callee, covers this use.
     fn tag_counts(self, tag: &'a str, carrier: FunctionId) -> bool {
         let is_own = self.is_own(carrier);
+        if is_own && self.wildcard_misses_new_rows(tag) {
+            return false;
+        }
         let is_by_hand = self.is_by_hand(tag);
         let Some(claim) = self.claim(tag) else {
             // The read may call the other function in only one branch. So the fix mode gives each its own
@@ -89,6 +94,25 @@ impl<'a> Cover<'a> {
             Some(_) => !is_own,
             None => true,
         }
+    }
+
+    /// Whether the write has a tag such as `post:*`, and the read has such tags only from the rows in its
+    /// value. An empty list has none of them.
+    fn wildcard_misses_new_rows(self, tag: &str) -> bool {
+        let Some(start) = tag.strip_suffix('*').filter(|start| start.ends_with(':')) else { return false };
+        let read = &self.program.reads[&self.concern.owner];
+        // The tag also means the collection, which an empty list may have.
+        let entities = self.program.attributes.entities.iter();
+        let mut collections = entities
+            .filter(|entity| start.strip_suffix(':') == Some(entity.entity()))
+            .filter_map(|entity| entity.collection());
+        if collections.any(|all| read.links.is_invalidated_by(all, Row::New)) {
+            return false;
+        }
+        let reached: Vec<_> =
+            read.tags().into_iter().flatten().filter(|own| own.starts_with(start)).collect();
+        let misses = |own| self.claim(own).is_some_and(|claim| claim.misses_new_rows());
+        !reached.is_empty() && reached.into_iter().all(misses)
     }
 
     /// A tag by hand may have a column's former name by coincidence.

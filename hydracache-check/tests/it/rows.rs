@@ -67,7 +67,7 @@ fn prune_removes_a_loop_that_nothing_needs() {
 
 #[test]
 fn a_tag_from_the_result_covers_no_new_row_and_a_helper_only_the_row_that_it_gets() {
-    assert_eq!(pairs(program("crates")), "unload>on_dock");
+    assert_eq!(pairs(program("crates")), "unload>on_dock unload_any>on_dock");
     assert_eq!(
         listed(program("crates"), "possibly_stale"),
         "in_bay (after weigh_next; the fix mode covers it), in_bay (after weigh_other; the fix mode covers it)"

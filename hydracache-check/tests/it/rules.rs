@@ -45,7 +45,7 @@ fn a_manual_invalidation_counts_with_its_tag() {
     let both = "f>card f>members";
     let cases = [
         (r#"cache.invalidate_tag("users")"#, "f>card"),
-        (r#"cache.invalidate_tag("user:*")"#, "f>card"),
+        (r#"cache.invalidate_tag("user:*")"#, ""),
         (r#"cache.invalidate_tag(Tag::entity("user", id))"#, ""),
         (r#"cache.invalidate_tag(Tag::entity("team", id))"#, both),
         (r#"cache.invalidate_tag(&format!("user:{id}"))"#, ""),

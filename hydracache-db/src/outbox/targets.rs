@@ -4,7 +4,7 @@ use std::collections::{BTreeSet, HashSet};
 
 use hydracache_runtime::db_support::{
     apply_all_from_elsewhere, apply_from_elsewhere, apply_to_memory, as_one, cache_id, collection_of_any_row,
-    in_any_namespace, is_same_cache, lists_of_row, masked, request,
+    in_any_namespace, is_same_cache, lists_of_row, masked, request, start_of_wildcard,
 };
 use hydracache_runtime::{CacheInvalidation, CacheResult, HydraCache, Tag, WriteReceipt};
 
@@ -153,10 +153,15 @@ impl Targets {
         // No single tag invalidates everything from one table.
         let is_table = record.kind == OutboxKind::Table;
         let (row, of_tag) = (written(record), |tag: Tag| CacheInvalidation::Tag(tag.to_string()));
+        // A tag of `with_tag` may be one such as `user:*`. Its start belongs to no namespace.
+        let start = start_of_wildcard(&record.name).filter(|_| record.collection.is_none());
         let of_namespace = |db: &DbCache| {
             let cache = db.cache().clone();
-            let invalidations: Vec<_> =
-                if is_table { db.namespace_invalidations() } else { db.tags_of(&row).map(of_tag).collect() };
+            let invalidations: Vec<_> = if is_table {
+                db.namespace_invalidations()
+            } else {
+                db.tags_of(&row).chain(start.clone()).map(of_tag).collect()
+            };
             invalidations.into_iter().map(move |invalidation| (cache.clone(), invalidation))
         };
         let of_functions = |cache: &HydraCache| {
@@ -166,6 +171,7 @@ impl Targets {
                 row.in_namespace()
                     .map(|tag| in_any_namespace(tag.as_str()))
                     .chain(row.of_functions())
+                    .chain(start.clone())
                     .map(of_tag)
                     .collect()
             };

@@ -182,6 +182,8 @@ impl HydraCache {
     /// # }
     /// ```
     ///
+    /// `user:*` invalidates each tag that begins with `user:`. To find them, it visits each tag in memory.
+    ///
     /// Fails with [`TagTooLong`](crate::ErrorKind::TagTooLong) if the tag is too long.
     ///
     /// After a write, prefer `#[invalidates]`: this call never runs if the caller

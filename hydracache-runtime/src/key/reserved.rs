@@ -42,7 +42,7 @@ spellings! {
     /// | `Digest` | `%key:SHA256` | an entry of a `memory_only` function in a shared cache, see `secret.rs` | a write of its key in another process |
     /// | `PlainKeys` | `db:%*:%plain:FUNCTION` | no entry: it is a marker of those entries in a second tier | a write of any key of the function in a process where that is not `memory_only` |
     /// | `Put` | `db:%*:%put` | no entry: in a message, it says that the next key is that of a `put` | nothing |
-    /// | `Start` | `%start:user:` | no entry: it stands for all tags that begin with its rest. A record in a second tier has its marker for the first segment of each tag | a write that cannot know its tags |
+    /// | `Start` | `%start:user:` | no entry: it stands for all tags that begin with its rest. A record in a second tier has its marker for the first segment of each tag | a write that cannot know its tags, or that has `user:*` |
     /// | `Pause` | `%pause:t:user:7` | no entry: it keeps a tag (`t:`) or some keys (`k:`) from being stored. Alone, it is the marker of any pause | a write that may commit later |
     /// | `BeginOfWrite`, `EndOfWrite` | `%write:begin` | no entry | a write that takes several messages, as its first and last tag |
     Members = "db:%*:%members:",

@@ -168,7 +168,8 @@ async fn a_tag_reaches_queries_and_the_lists_of_its_entity() {
 
     run(&service.pool, "create table genres (name text)").await;
     table_triggers("genres", "film:*").unwrap().install(&service.pool).await.unwrap();
-    assert_eq!(service.reached("insert into genres values ('noir')", ["films", "other"]).await, ["films"]);
+    let reached = service.reached("insert into genres values ('noir')", ["films", "film:1", "other"]).await;
+    assert_eq!(reached, ["films", "film:1"]);
 }
 
 #[tokio::test]

@@ -55,6 +55,14 @@ impl TagTemplate {
         Self(text.chars().map(Piece::Char).chain([Piece::Any]).collect())
     }
 
+    /// The tags that a write with this template invalidates: for `user:*`, all that begin with `user:`.
+    pub(crate) fn on_write(mut self) -> Self {
+        if let [.., Piece::Char(':'), last @ Piece::Char('*')] = &mut self.0[..] {
+            *last = Piece::Any;
+        }
+        self
+    }
+
     /// The tag of one row, such as `user:{id}`.
     pub(crate) fn row_of(entity: &str) -> Self {
         Self::new(&format!("{entity}:{{}}"))
@@ -65,17 +73,9 @@ impl TagTemplate {
         matches!(self.0[..], [Piece::Value | Piece::Any])
     }
 
-    /// Whether it was made by [`starting_with`](Self::starting_with).
+    /// Whether any string may follow its start.
     pub(crate) fn is_prefix(&self) -> bool {
         self.0.last() == Some(&Piece::Any)
-    }
-
-    pub(crate) fn starts_with(&self, start: &Self) -> bool {
-        self.0.starts_with(&start.0)
-    }
-
-    pub(crate) fn ends_with_placeholder(&self) -> bool {
-        self.0.last() == Some(&Piece::Value)
     }
 
     /// The text outside the placeholders: `user::orders` for `user:{id}:orders`.

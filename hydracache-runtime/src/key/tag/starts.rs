@@ -1,4 +1,5 @@
-//! All tags with one start, for a write that cannot know the rest. See [`Reserved::Start`](super::Reserved).
+//! All tags with one start, for a write that cannot know the rest, or that has a tag such as `user:*`. See
+//! [`Reserved::Start`](super::Reserved).
 
 use std::borrow::Cow;
 use std::collections::BTreeSet;
@@ -6,6 +7,7 @@ use std::collections::BTreeSet;
 use super::{Reserved, Tag, entities, forms, implied, in_db};
 use crate::key::bytes::find_byte;
 use crate::key::reserved::DB_PREFIX;
+use crate::key::zones::without_zones;
 
 /// The stored form of a long tag keeps a first segment of this length.
 const LONGEST_SEGMENT: usize = 128;
@@ -13,6 +15,23 @@ const LONGEST_SEGMENT: usize = 128;
 /// A first segment with more digits is taken for an id, as in `{id}:orders`, and gets no marker. Redis would
 /// report each of these when it expires, and the memory replaces many starts by one that covers all tags.
 const MOST_DIGITS: usize = 2;
+
+/// A start is cut to this length, which only lets it cover more. Stored with a digest, it would miss tags.
+const LONGEST_START: usize = 192;
+
+/// For the tag `user:*` of a write: the tag that stands for all that begin with `user:`.
+pub fn start_of_wildcard(tag: &str) -> Option<Tag> {
+    let start = tag.strip_suffix('*').filter(|start| start.ends_with(':'))?;
+    // The cache's own tags, such as that of the case variants of a key, end with the user's text.
+    if Reserved::of(tag).is_some() {
+        return None;
+    }
+    // Each entry has its tags in this form, however they were spelled.
+    let start = without_zones(start);
+    let start = forms::plain(&start);
+    let start = forms::with_split_parts(&start);
+    Some(Reserved::Start.tag(&start[..start.floor_char_boundary(LONGEST_START)]))
+}
 
 /// Whether the invalidation of some tag with this start may reach an entry's tag.
 pub(crate) fn covers(start: &str, tag: &str) -> bool {

@@ -2,6 +2,7 @@
 #![allow(clippy::unwrap_used, reason = "a test may unwrap")]
 
 mod advice;
+mod all_rows;
 mod any_row;
 mod composite_ids;
 mod errors;

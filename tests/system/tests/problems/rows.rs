@@ -72,34 +72,6 @@ pub(crate) async fn misspelled_any_row(cured: bool) -> Runtime {
     runtime
 }
 
-pub(crate) async fn any_row_without_collection(cured: bool) -> Runtime {
-    #[derive(Clone, HydraCacheEntity)]
-    #[hydracache(entity = "towel")]
-    struct Towel(#[hydracache(id)] u64);
-    #[derive(Clone, HydraCacheEntity)]
-    #[hydracache(entity = "sheet", collection = "sheets")]
-    struct Sheet(#[hydracache(id)] u64);
-    #[cached(only = [])]
-    fn towel() -> Towel {
-        Towel(read())
-    }
-    #[cached]
-    fn sheet() -> Sheet {
-        Sheet(read())
-    }
-    #[invalidates(tags = ["towel:*"])]
-    fn planted_wash() {}
-    #[invalidates(tags = ["sheet:*"])]
-    fn wash() {}
-
-    let runtime = installed(local());
-    assert_eq!(
-        if cured { is_reached(|| sheet().0, wash) } else { is_reached(|| towel().0, planted_wash) },
-        cured
-    );
-    runtime
-}
-
 pub(crate) async fn wide_write_of_shown_rows(cured: bool) -> Runtime {
     #[derive(Clone, HydraCacheEntity)]
     #[hydracache(entity = "cook", collection = "cooks")]

@@ -1,4 +1,4 @@
-//! Tags such as `usr:*` that invalidate less than their author expects.
+//! Reads with a tag such as `usr:*`, whose name is that of no entity and no write.
 
 use super::report;
 use crate::functions::descriptors::call_site::CallSite;
@@ -7,7 +7,6 @@ use crate::functions::entity::EntityDescriptor;
 use crate::functions::links::writes;
 use crate::functions::submitted;
 use crate::functions::suggestion::did_you_mean;
-use crate::key::tag::entities::collection_of_any_row;
 use crate::problem::{Finding, ProblemKind, Problems, finding};
 
 /// Reports each function with a tag such as `usr:*` whose name is probably misspelled. `manual` are the tags
@@ -35,41 +34,6 @@ fn suspects() -> impl Iterator<Item = (&'static CallSite, &'static str, Finding)
         let names = site.entities_of_any_row().into_iter();
         names.filter_map(move |name| Some((site, name, misspelled(site, name)?)))
     })
-}
-
-/// Reports each write with a tag such as `user:*` that invalidates nothing.
-///
-/// On a write, `user:*` invalidates the tag of a single user only through the collection of a derived entity.
-pub(in crate::functions) fn check_writes(problems: &Problems) {
-    for write in writes() {
-        for tag in write.tags().map(|tag| tag.written) {
-            let Some(name) = tag.strip_suffix(":*") else { continue };
-            if collection_of_any_row(tag).is_none() && is_only_on_single_rows(name) {
-                let write = write.first_attribute();
-                let finding = finding!(
-                    "{write} invalidates `{tag}`, which does not cover the tags of individual rows",
-                    fix = "give a derived `{name}` a `collection`, or list the functions with `all(..)`"
-                );
-                report(problems, ProblemKind::UnknownTag, write.function(), &finding);
-            }
-        }
-    }
-}
-
-/// Whether some function has the tag of a single row of `name`, and none has `name:*`.
-///
-/// If a function declares `name:*`, the program uses that text as an ordinary tag, and the write invalidates
-/// it.
-fn is_only_on_single_rows(name: &str) -> bool {
-    let functions = submitted::functions();
-    functions.iter().any(|site| has_tag_of_row(site, name))
-        && !functions.iter().any(|site| site.entities_of_any_row().contains(&name))
-}
-
-/// Whether a function returns the entity `name`, or declares a tag such as `name:{id}`.
-fn has_tag_of_row(site: &CallSite, name: &str) -> bool {
-    site.entity().is_some_and(|own| own.name == name)
-        || site.declared_tags().iter().any(|tag| tag.template().starts_with(&TagTemplate::row_of(name)))
 }
 
 /// Describes a name that no write has, and that resembles a derived entity or its collection.
