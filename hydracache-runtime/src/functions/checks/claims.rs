@@ -1,36 +1,20 @@
 //! Tags in `only` that no write invalidates. No new row can then reach the function.
 
-use super::entity_checks::report;
+use super::unwritten::Suspect;
 use crate::functions::descriptors::call_site::CallSite;
 use crate::functions::descriptors::declared_tag::DeclaredTag;
 use crate::functions::descriptors::tag_template::TagTemplate;
 use crate::functions::links::writes;
 use crate::functions::submitted;
 use crate::key::tag::{entities, shorthand};
-use crate::problem::{Finding, ProblemKind, Problems, finding};
+use crate::problem::{Finding, finding};
 
-/// Reports each such tag. `manual` are the tags of code without attributes.
-pub(super) fn check(problems: &Problems, manual: &[String]) {
-    for (site, tag) in suspects() {
-        if !manual.iter().any(|known| is_met_by(tag, known)) {
-            report(problems, ProblemKind::UnwrittenTag, site.name(), &unwritten(site, tag));
-        }
-    }
-}
-
-/// Withdraws the reports for the tags that triggers invalidate, which only a running feed knows.
-pub(in crate::functions) fn accept_triggers(problems: &Problems, tags: &[&str]) {
-    for (site, tag) in suspects() {
-        if tags.iter().any(|known| is_met_by(tag, known)) {
-            problems.remove_finding(ProblemKind::UnwrittenTag, site.name(), unwritten(site, tag));
-        }
-    }
-}
-
-fn suspects() -> impl Iterator<Item = (&'static CallSite, DeclaredTag)> {
+pub(super) fn suspects() -> impl Iterator<Item = Suspect> {
     let narrowed = submitted::functions().iter().filter(|site| site.only().is_some() && needs_its_tags(site));
-    narrowed
-        .flat_map(|&site| site.claimed_tags().into_iter().filter(is_unwritten).map(move |tag| (site, tag)))
+    narrowed.flat_map(|&site| {
+        let tags = site.claimed_tags().into_iter().filter(is_unwritten);
+        tags.map(move |tag| Suspect { site, tag: tag.written, finding: unwritten(site, tag) })
+    })
 }
 
 /// Whether annotated writes may change the rows of the function, and have no other way to invalidate it.
@@ -43,7 +27,8 @@ fn needs_its_tags(site: &CallSite) -> bool {
     (names.is_empty() || has_written_rows) && !writes().any(|write| write.may_target(site))
 }
 
-fn is_written(entity: &str) -> bool {
+/// Whether an annotated write has the tag of one of its rows.
+pub(super) fn is_written(entity: &str) -> bool {
     writes().any(|write| write.row_tag(entity).is_some())
 }
 

@@ -122,6 +122,23 @@ pub(crate) async fn unwritten_tag(cured: bool) -> Runtime {
     runtime
 }
 
+pub(crate) async fn misspelled_read(cured: bool) -> Runtime {
+    #[cached(tags = ["ban_of:{user}"])]
+    fn planted_bans(user: u8) -> u64 {
+        read()
+    }
+    #[cached(tags = ["bans_of:{user}"])]
+    fn bans(user: u8) -> u64 {
+        read()
+    }
+    #[invalidates(tags = ["bans_of:{user}"])]
+    fn ban(user: u8) {}
+
+    let (runtime, call) = (installed(local()), if cured { bans } else { planted_bans });
+    assert_eq!(is_reached(|| call(1), || ban(1)), cured);
+    runtime
+}
+
 #[derive(Clone, HydraCacheEntity)]
 #[hydracache(entity = "post", collection = "posts")]
 struct Post(#[hydracache(id)] u64);

@@ -37,7 +37,7 @@ fn suspects() -> impl Iterator<Item = (&'static CallSite, &'static str, Finding)
 }
 
 /// Describes a name that no write has, and that resembles a derived entity or its collection.
-fn misspelled(site: &CallSite, name: &str) -> Option<Finding> {
+pub(in crate::functions::checks) fn misspelled(site: &CallSite, name: &str) -> Option<Finding> {
     let entities = submitted::entities();
     let rows = [TagTemplate::starting_with(&format!("{name}:"))];
     let is_known = entities

@@ -1,0 +1,50 @@
+//! Reports the tags of reads that no write invalidates. Code without attributes or a trigger may still do so,
+//! so `install` refuses none of them.
+
+use super::entity_checks::report;
+use super::{claims, misspelled};
+use crate::functions::descriptors::call_site::CallSite;
+use crate::functions::descriptors::tag_template::TagTemplate;
+use crate::problem::{Finding, ProblemKind, Problems};
+
+/// A tag of a read that no annotated write has.
+pub(super) struct Suspect {
+    pub(super) site: &'static CallSite,
+    pub(super) tag: &'static str,
+    pub(super) finding: Finding,
+}
+
+impl Suspect {
+    fn is_invalidated_by(&self, template: &str) -> bool {
+        TagTemplate::new(template).on_write().meets(&TagTemplate::new(self.tag))
+    }
+}
+
+/// Reports each such tag. `manual` are the tags of code without attributes.
+pub(super) fn check(problems: &Problems, manual: &[String]) {
+    for suspect in suspects() {
+        if !manual.iter().any(|known| suspect.is_invalidated_by(known)) {
+            report(problems, ProblemKind::UnwrittenTag, suspect.site.name(), &suspect.finding);
+        }
+    }
+}
+
+/// Withdraws the reports for the tags that triggers invalidate, which only a running feed knows.
+pub(in crate::functions) fn accept_triggers(problems: &Problems, tags: &[&str]) {
+    for suspect in suspects() {
+        if tags.iter().any(|known| suspect.is_invalidated_by(known)) {
+            problems.remove_finding(ProblemKind::UnwrittenTag, suspect.site.name(), suspect.finding);
+        }
+    }
+}
+
+/// A tag in `only` may be misspelled too. It is then reported once, with the spelling of the write.
+fn suspects() -> Vec<Suspect> {
+    let mut all = misspelled::suspects();
+    for claim in claims::suspects() {
+        if !all.iter().any(|known| std::ptr::eq(known.site, claim.site) && known.tag == claim.tag) {
+            all.push(claim);
+        }
+    }
+    all
+}
