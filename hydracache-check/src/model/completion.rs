@@ -100,7 +100,7 @@ pub(crate) enum Execution {
     ReturnsClosure,
     /// It prepares a statement, which its result or `self` may keep for any function to run.
     Stores,
-    /// It returns a future, a stream or an iterator, and is not `async`.
+    /// It returns a stream, an iterator or a writer, or it returns a future and is not `async`.
     Lazy,
 }
 

@@ -21,7 +21,9 @@ pub(crate) fn reason(run: &Run, write: FunctionId, obstacle: Obstacle) -> String
         }
         Obstacle::MayNotReturn => format!("{name} has a worker's loop, so it may never return"),
         Obstacle::MayNotRun => format!("{name} has no call that is known to run a statement"),
-        Obstacle::Lazy => format!("{name} returns a future or a stream, so it may return before the write"),
+        Obstacle::Lazy => format!(
+            "{name} returns a future, a stream, an iterator or a writer, so it may return before the write"
+        ),
         Obstacle::NotRun => format!("{name} leaves the statement to its caller, which was not found"),
         Obstacle::Prepared => {
             format!("{name} may keep a prepared statement, and the check cannot see what runs it")

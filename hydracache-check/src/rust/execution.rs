@@ -1,5 +1,8 @@
 //! Collects what tells whether a function's writes are committed when it returns.
 
+use syn::visit::{self, Visit};
+use syn::{Signature, Type, TypeFnPtr, TypeParamBound};
+
 use super::closures::is_code;
 use super::connections::foreign_names;
 use super::scope::{Scope, Types, has_type};
@@ -35,7 +38,9 @@ fn execution(scope: &Scope, returned: &Types, transaction: &Transaction) -> Exec
         Execution::Stores
     } else if !function.is_async() && has_type(returned, is_query_type) {
         Execution::ByCaller
-    } else if !function.is_async() && has_type(returned, is_lazy_type) {
+    } else if (!function.is_async() && has_type(returned, is_lazy_type))
+        || function.signature.as_ref().is_some_and(attribute_refuses_output)
+    {
         Execution::Lazy
     } else if has_call(&function.body, |name| drivers::may_run_statement(name, function.is_async())) {
         Execution::Runs
@@ -63,4 +68,35 @@ fn is_local_error(_: &Scope, types: &Types) -> bool {
 
 fn is_lazy_type(name: &str) -> bool {
     is_future_type(name) || name.ends_with("Stream") || name == "Iterator"
+}
+
+/// Whether the function returns a stream, an iterator or a writer, by the rule of `#[invalidates]`. That also
+/// holds for an `async` function.
+fn attribute_refuses_output(signature: &Signature) -> bool {
+    struct Found(bool);
+    impl Visit<'_> for Found {
+        fn visit_type(&mut self, ty: &Type) {
+            self.0 |= match ty {
+                Type::ImplTrait(opaque) => opaque.bounds.iter().any(is_lazy_trait),
+                Type::TraitObject(object) => object.bounds.iter().any(is_lazy_trait),
+                Type::Path(path) => {
+                    let last = path.path.segments.last();
+                    last.is_some_and(|last| last.ident == "BoxStream" || last.ident == "LocalBoxStream")
+                }
+                _ => false,
+            };
+            visit::visit_type(self, ty);
+        }
+        fn visit_type_fn_ptr(&mut self, _: &TypeFnPtr) {}
+    }
+    let mut found = Found(false);
+    found.visit_return_type(&signature.output);
+    found.0
+}
+
+fn is_lazy_trait(bound: &TypeParamBound) -> bool {
+    let TypeParamBound::Trait(bound) = bound else { return false };
+    let name = bound.path.segments.last().map_or_default(|last| last.ident.to_string());
+    let name = name.trim_start_matches("Async").trim_end_matches("Ext");
+    matches!(name, "Write" | "Sink") || name.ends_with("Stream") || name.ends_with("Iterator")
 }

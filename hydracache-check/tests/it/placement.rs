@@ -157,6 +157,30 @@ fn a_function_that_may_return_before_its_write_is_refused() {
 }
 
 #[test]
+fn a_function_whose_output_the_attribute_would_refuse_gets_none() {
+    let refused = [
+        "async fn f() -> Result<impl Stream<Item = u8>> { WRITE.await?; rows() }",
+        "async fn f() -> BoxStream<'static, u8> { WRITE.await; rows() }",
+        "async fn f() -> Box<dyn Iterator<Item = u8>> { WRITE.await; rows() }",
+        "fn f() -> impl ExactSizeIterator { WRITE; rows() }",
+        "fn f() -> io::Result<impl io::Write> { WRITE?; file() }",
+        "async fn f() -> impl Sink<u8> { WRITE.await; rows() }",
+        "async fn f() -> Box<dyn FnOnce()> { WRITE.await; undo() }",
+    ];
+    for code in refused {
+        assert_eq!(places(code), "f?", "{code}");
+        assert_contains(&report_of(code), "[no_safe_place]");
+    }
+    let accepted = [
+        "fn f() -> Vec<u8> { WRITE; rows() }",
+        "fn f() -> Range<u8> { WRITE; rows() }",
+        "async fn f() -> impl IntoResponse { WRITE.await; rows() }",
+        "async fn f() -> TcpStream { WRITE.await; connect() }",
+    ];
+    assert_cases(&accepted.map(|code| (code, "f")), places);
+}
+
+#[test]
 fn a_payment_that_the_attribute_would_take_for_a_transaction_is_refused() {
     for code in [
         "struct Transaction; fn f(payment: &mut Transaction) { WRITE; }",

@@ -29,7 +29,7 @@ fn claim(pool: &driver::Connection, id: i64) -> driver::Transaction {
     tx
 }
 
-#[invalidates(tags = ["lock:{id}"])]
+#[invalidates(tags = ["lock:{id}"], at = "always")]
 fn prepare(id: i64) -> impl FnOnce() {
     move || query("update locks set level = 3 where id = $1", id)
 }

@@ -31,9 +31,19 @@ async fn borrows_a_part(text: &str) -> Result<&str, std::num::ParseIntError> {
     Ok(&text[1..])
 }
 
-#[invalidates(get(id))]
+#[invalidates(get(id), at = "always")]
 fn opaque(id: u64) -> impl Iterator<Item = u64> {
     std::iter::once(id)
+}
+
+#[invalidates(get(id), at = "after_ok")]
+async fn finished_before_its_closure(id: u64) -> Result<Box<dyn Fn() -> u64 + Send>, String> {
+    Ok(Box::new(move || id))
+}
+
+#[invalidates(get(id))]
+fn named_writer_and_iterator(id: u64) -> (Vec<u8>, std::ops::Range<u64>) {
+    (Vec::new(), 0..id)
 }
 
 #[invalidates(get(id))]
