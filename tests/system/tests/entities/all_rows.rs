@@ -126,6 +126,18 @@ async fn a_prefix_may_have_several_segments_in_any_spelling() {
     }
 }
 
+#[hydracache::test(audit = false)]
+async fn many_prefixes_leave_the_tags_with_another_first_segment() {
+    #[cached(tags = ["hotel:{hotel}:lobby"])]
+    fn lobby(hotel: u64) {}
+
+    name(1);
+    for hotel in 0..1_000 {
+        assert!(ends(&format!("hotel:{hotel}:*"), || lobby(hotel)));
+    }
+    assert!(name::peek(1).is_some());
+}
+
 #[tokio::test]
 async fn it_reaches_the_rows_in_a_second_tier() {
     #[cached(tags = ["hotel:{hotel}:room:1"])]

@@ -22,7 +22,7 @@ const KEPT: usize = if cfg!(hydracache_shuttle) { 1 } else { 64 };
 /// A shard with fewer versions does not look for unused ones.
 const FEW_TAGS: usize = if cfg!(hydracache_shuttle) { 1 } else { 16 };
 
-/// More starts than this are replaced by the empty one, which covers them all.
+/// More starts than this are replaced by a shorter one, which covers them.
 const MAX_STARTS: usize = 256;
 
 /// Maps a name to its version.
@@ -112,7 +112,7 @@ impl TagTable {
     ) {
         let mut shard = self.shards[shard].lock();
         shard.invalidations += 1;
-        let kept = if shard.starts.len() < MAX_STARTS { start } else { "" };
+        let kept = shard.start_to_keep(start);
         shard.starts.retain(|(known, _)| !known.starts_with(kept));
         shard.starts.push((kept.into(), of_shard()));
         for (_, version) in shard.versions.iter().filter(|(_, version)| starts::covers(start, version.text()))
@@ -220,6 +220,17 @@ impl Shard {
         }
         let recorded = self.record.find(hash, |(known, _)| *known == hash).map_or(0, |&(_, seq)| seq);
         self.floor.max(recorded)
+    }
+
+    /// The start itself if there is room. Otherwise its first segment, if that replaces another start, so that
+    /// many writes of `shop:{id}:*` invalidate only shops. The empty start replaces all.
+    fn start_to_keep<'a>(&self, start: &'a str) -> &'a str {
+        if self.starts.len() < MAX_STARTS {
+            return start;
+        }
+        let first_segment = start.split_inclusive(':').next().unwrap_or_default();
+        let replaces_another = |kept: &&str| self.starts.iter().any(|(known, _)| known.starts_with(*kept));
+        [start, first_segment].into_iter().find(replaces_another).unwrap_or_default()
     }
 
     /// The number of the latest invalidation of a start that covers the name.
