@@ -167,8 +167,8 @@ impl DbCache {
 
     /// Invalidates all results with this tag, in constant time.
     ///
-    /// `user:*` invalidates each tag that begins with `user:`, in every namespace of the cache. To find them,
-    /// it visits each tag in memory.
+    /// `user:*` invalidates each tag that begins with `user:`, in every namespace of the cache. That does not
+    /// take constant time.
     #[track_caller]
     pub fn invalidate_tag(&self, tag: impl AsRef<str>) -> WriteReceipt {
         self.invalidate_tags([tag])

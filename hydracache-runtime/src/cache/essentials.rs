@@ -182,7 +182,7 @@ impl HydraCache {
     /// # }
     /// ```
     ///
-    /// `user:*` invalidates each tag that begins with `user:`. To find them, it visits each tag in memory.
+    /// `user:*` invalidates each tag that begins with `user:`. That does not take constant time.
     ///
     /// Fails with [`TagTooLong`](crate::ErrorKind::TagTooLong) if the tag is too long.
     ///

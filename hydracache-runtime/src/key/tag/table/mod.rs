@@ -222,8 +222,8 @@ impl Shard {
         self.floor.max(recorded)
     }
 
-    /// The start itself if there is room. Otherwise its first segment, if that replaces another start, so that
-    /// many writes of `shop:{id}:*` invalidate only shops. The empty start replaces all.
+    /// The start itself if there is room. Otherwise its first segment, if that replaces another start, so
+    /// that many writes of `shop:{id}:*` invalidate only shops. The empty start replaces all.
     fn start_to_keep<'a>(&self, start: &'a str) -> &'a str {
         if self.starts.len() < MAX_STARTS {
             return start;
