@@ -33,3 +33,23 @@ async fn another_test_gets_its_own_row(pool: SqlitePool) {
     let _cache = Runtime::isolated().enter();
     assert_served(pool, "another").await;
 }
+
+#[cached(skip(pool))]
+async fn title(pool: &SqlitePool) -> String {
+    sqlx::query_scalar("select title from posts").fetch_one(pool).await.unwrap()
+}
+
+async fn assert_own_title(pool: SqlitePool, own: &str) {
+    sqlx::query("create table posts as select $1 as title").bind(own).execute(&pool).await.unwrap();
+    assert_eq!(title(&pool).await, own);
+}
+
+#[sqlx::test]
+async fn one_test_gets_its_own_row_from_the_default_cache(pool: SqlitePool) {
+    assert_own_title(pool, "one").await;
+}
+
+#[sqlx::test]
+async fn another_test_gets_its_own_row_from_the_default_cache(pool: SqlitePool) {
+    assert_own_title(pool, "another").await;
+}

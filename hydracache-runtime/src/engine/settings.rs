@@ -54,6 +54,8 @@ pub(crate) struct CacheConfig {
     pub(crate) keeps_across_builds: bool,
     /// Its second tier stores no names of markers, and so needs no digests of secret keys.
     pub(crate) has_tier_that_hides_keys: bool,
+    /// All pools share their entries.
+    pub(crate) has_one_database: bool,
     pub(crate) context_hooks: Vec<ContextHook>,
     /// Holds back the threads of the cache. Other parts refer to it weakly, because the work that it is going
     /// to start holds those parts.

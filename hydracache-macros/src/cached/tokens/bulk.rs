@@ -55,6 +55,8 @@ impl Expansion<'_> {
         let (entry, error_cloner, form, site) =
             (self.entry_of_one(), self.error_cloner(), self.form(key), self.site());
         let (holds, entry) = self.unless_in_transaction(entry);
+        let pools = self.let_pools();
+        let look = self.on_pools().map(|on_pools| quote_spanned!(span=> let __look = __look #on_pools;));
         let Passing { before, for_each_load, in_load } = self.passing_to_loads(name);
         let names = self.signature.arguments.iter().map(|argument| &argument.name);
         let this = self.signature.item.sig.receiver().map(|receiver| &receiver.self_token);
@@ -85,11 +87,12 @@ impl Expansion<'_> {
         let (renew, caches_absence) = (self.renewal(bulk), self.caches_absence());
         let prepare = quote_spanned! {span=>
             #holds
+            #pools
             #before
             let __keys: #runtime::Vec<#key> = #all;
             let __bulk = #runtime::Bulk {
                 keys: __keys,
-                entry: |#name: &#key, __look: #runtime::Look| { let _ = #name; #entry },
+                entry: |#name: &#key, __look: #runtime::Look| { let _ = #name; #look #entry },
                 renew: #renew,
                 caches_absence: #caches_absence,
                 error_cloner: { use #runtime::probes::*; #error_cloner },

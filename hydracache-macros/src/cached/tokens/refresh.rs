@@ -13,7 +13,7 @@ impl Expansion<'_> {
     /// Statements that start the background refresh in `__refresh`, which the look-up returned.
     pub(crate) fn refresh_in_background(&self) -> TokenStream {
         let span = self.output_span();
-        let (options, (owning, call)) = (self.options(), self.owned_call());
+        let (options, (owning, call)) = (self.options_of_load(), self.owned_call());
         let at_owner =
             self.at_owner().map(|at_owner| quote_spanned!(span=> let __refresh = __refresh #at_owner;));
         let keyed = self.keyed_by(&quote_spanned!(span=> __refresh));

@@ -6,6 +6,7 @@ use crate::base::error::CacheResult;
 use crate::base::sync::Arc;
 use crate::cache::HydraCache;
 use crate::codegen::function::{CachedFn, Description, Entries, ValueOf, Values};
+use crate::codegen::pools::{Database, Pools, with_pools};
 use crate::codegen::reads::locate::{
     Located, Missed, Reached, bypass_key, missed, ops_of, reach, refreshed, warn_of, with,
 };
@@ -17,7 +18,7 @@ use crate::entry::{Entry, Unfinished};
 use crate::functions::descriptors::call_site::CallSite;
 use crate::key::{CallKey, KeyBuf, KeyRef, Through};
 use crate::load::batching::Address;
-use crate::load::{Absence, Bypass, Miss, ReadAction, decide, look_up};
+use crate::load::{Absence, Bypass, Miss, ReadAction, decide, look_up_in};
 use crate::problem::ProblemKind;
 
 /// Stands in [`KeyEntry::at`] for a key that needs no load, such as a hit.
@@ -25,7 +26,7 @@ const NO_LOAD: Missed = Missed::Bypass(None);
 
 /// What a bulk call wants to know of an entry.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Look {
+pub(super) enum Question {
     /// Its value, if that is fresh.
     Fresh,
     /// Whatever the load policy of the function allows.
@@ -38,12 +39,36 @@ pub enum Look {
     Address,
 }
 
+/// A look at the entry of one key.
+#[derive(Debug, Clone, Copy)]
+pub struct Look {
+    question: Question,
+    database: Option<Database>,
+}
+
+impl Question {
+    pub(super) fn look(self) -> Look {
+        Look { question: self, database: None }
+    }
+}
+
 impl Look {
+    /// The look of a call with these pools. It takes them along to the function that owns the entries.
+    #[inline]
+    #[must_use]
+    pub fn on_pools(self, pools: impl Pools) -> Self {
+        Self { database: pools.database(), ..self }
+    }
+
     /// The look for a call that uses the cache only if `holds` is true. Any other call must not get a hit,
     /// but may still ask for an address.
     #[must_use]
     pub fn when(self, holds: bool) -> Self {
-        if holds || self == Self::Address { self } else { Self::Skip }
+        if holds || self.question == Question::Address {
+            self
+        } else {
+            Self { question: Question::Skip, ..self }
+        }
     }
 }
 
@@ -111,15 +136,15 @@ impl<F: CachedFn> Entries<'_, F> {
     /// Finds the entry of a key. A key that cannot be cached is counted as a bypass.
     pub fn in_bulk<K: Copy, Mode>(
         self,
-        look: Look,
+        Look { question: look, database }: Look,
         write_key: impl Fn(K, &mut KeyBuf),
         of_key: K,
         options: impl FnOnce() -> CacheOptions,
     ) -> BulkEntry<ValueOf<F>, Mode> {
         let Description { values, format, .. } = self.function.describe();
         let mut call_key = values.site.stem.begin_key();
-        let has_key =
-            !self.declined || (look != Look::Address && declined_has_key(values.site, look == Look::Refresh));
+        let has_key = !self.declined
+            || (look != Question::Address && declined_has_key(values.site, look == Question::Refresh));
         // A key that may be one number is first written without its text. If it turns out to be something
         // else, a second turn writes it again.
         let mut lacks_key = has_key;
@@ -127,10 +152,11 @@ impl<F: CachedFn> Entries<'_, F> {
             write_key(of_key, &mut call_key);
             lacks_key = call_key.lacks_text();
         }
-        let mut key = KeyEntry::find(values, self.cache, look, self.declined, has_key.then_some(&call_key));
+        let mut key =
+            KeyEntry::find(values, self.cache, (look, database), self.declined, has_key.then_some(&call_key));
         // As in a call of one key, a hit does not pay for the tags and the other options.
-        if look != Look::Address && matches!(key.found, KeyState::Nothing) {
-            key.options = options();
+        if look != Question::Address && matches!(key.found, KeyState::Nothing) {
+            key.options = with_pools(options(), database);
         }
         BulkEntry { mode: PhantomData, format, key }
     }
@@ -149,7 +175,7 @@ impl KeyEntry {
     fn find(
         values: Values,
         cache: Option<&HydraCache>,
-        look: Look,
+        (look, database): (Question, Option<Database>),
         declined: bool,
         call_key: Option<&KeyBuf>,
     ) -> Self {
@@ -157,10 +183,10 @@ impl KeyEntry {
         let call_key = call_key.map(|call_key| CallKey::new(call_key, &site.stem));
         let call_key = call_key.as_ref();
         let (found, at) = match call_key {
-            Some(call_key) if !declined => look_at(&values, cache, look, call_key),
+            Some(call_key) if !declined => look_at(&values, cache, (look, database), call_key),
             // A declined key has no address, and asking for one counts no bypass.
-            _ if look == Look::Address => (KeyState::Nothing, NO_LOAD),
-            _ => (KeyState::Nothing, decline(site, cache, call_key, look == Look::Refresh)),
+            _ if look == Question::Address => (KeyState::Nothing, NO_LOAD),
+            _ => (KeyState::Nothing, decline(site, cache, call_key, look == Question::Refresh)),
         };
         Self { values, found, at, options: CacheOptions::new() }
     }
@@ -196,23 +222,23 @@ impl KeyEntry {
 fn look_at(
     values: &Values,
     cache: Option<&HydraCache>,
-    look: Look,
+    (look, database): (Question, Option<Database>),
     call_key: &CallKey<'_>,
 ) -> (KeyState, Missed) {
     let site = values.site;
     match look {
-        Look::Address => {
-            (address(site, cache, call_key).map_or(KeyState::Nothing, KeyState::Address), NO_LOAD)
+        Question::Address => {
+            (address(site, cache, call_key, database).map_or(KeyState::Nothing, KeyState::Address), NO_LOAD)
         }
-        Look::Refresh => (KeyState::Nothing, refreshed(site, cache, call_key)),
-        Look::Fresh | Look::InWindows | Look::Skip => {
+        Question::Refresh => (KeyState::Nothing, refreshed(site, cache, call_key)),
+        Question::Fresh | Question::InWindows | Question::Skip => {
             with(site, cache, |function| match reach(site, function, call_key) {
                 Reached::Bypass(record) => (KeyState::Nothing, Missed::Bypass(record)),
-                Reached::Key(function, key) if look == Look::Skip => {
+                Reached::Key(function, key) if look == Question::Skip => {
                     (KeyState::Nothing, Missed::Load(missed(&function, key, call_key, None)))
                 }
                 Reached::Key(function, key) => {
-                    ask_store(values, &function, key, call_key, look == Look::InWindows)
+                    ask_store(values, &function, key, call_key, look == Question::InWindows, database)
                 }
             })
         }
@@ -232,15 +258,19 @@ fn bypass_of(miss: &Miss, site: &'static CallSite, is_refresh: bool) -> Option<B
 
 /// The cache and the stored key of an entry, also for a function that is switched off. A call in a
 /// transaction has none, and neither has a key that is too long.
-fn address(site: &'static CallSite, cache: Option<&HydraCache>, call_key: &CallKey<'_>) -> Option<Address> {
+fn address(
+    site: &'static CallSite,
+    cache: Option<&HydraCache>,
+    call_key: &CallKey<'_>,
+    database: Option<Database>,
+) -> Option<Address> {
     if let Through::Transaction(_) = call_key.through() {
         return None;
     }
-    with(site, cache, |function| {
-        let engine = function?.engine;
-        let key = call_key.stored().ok()?;
-        Some(Address { key: engine.key(key).to_owned(), engine: engine.clone() })
-    })
+    let engine = with(site, cache, |function| Some(Arc::clone(function?.engine)))?;
+    let key = engine.key(call_key.stored().ok()?).to_owned();
+    let database = database.filter(|_| site.tells_databases_apart(&engine));
+    Some(Address { engine, key, database })
 }
 
 /// Looks up the entry, and decides what to do with it. A hit gets no claim, unless it is due for a refresh.
@@ -250,10 +280,11 @@ fn ask_store(
     key: KeyRef<'_>,
     call_key: &CallKey<'_>,
     in_windows: bool,
+    database: Option<Database>,
 ) -> (KeyState, Missed) {
     let ops = function.ops();
     let policy = if in_windows { Some(function.state.load_policy(values.site)) } else { None };
-    let lookup = look_up(&ops, key, policy);
+    let lookup = look_up_in(&ops, key, policy, database);
     let missed = || missed(function, key, call_key, lookup.absent_since());
     match decide(&ops, key, &lookup, values.format, policy, |_| true, || values.may_refresh()) {
         ReadAction::Value { entry, refreshes: true, .. } => {

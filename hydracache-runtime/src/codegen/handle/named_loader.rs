@@ -116,6 +116,10 @@ impl Asked {
     where
         V: Serialize + Send + Sync + 'static,
     {
+        if self.by_peer_of.as_ref().is_some_and(|engine| engine.mixes_databases(site.escaped_namespace())) {
+            let message = format!("{site} has met two databases under one key, so it shares no values");
+            return Err(Error::new(ErrorKind::Configuration, message));
+        }
         let bytes = if self.is_for_peer {
             let name = type_name::<V>();
             let encode = |()| encoding::encode(serializable(value), name, &PostcardCodec, site.version());

@@ -17,6 +17,7 @@ use crate::codegen::{CachedFn, Entries, OutputOf, Returned};
 use crate::engine::Engine;
 use crate::entry::Entry;
 use crate::entry::cached::{Origin, Source};
+use crate::entry::database::Database;
 use crate::entry::value::Format;
 use crate::event::Count;
 use crate::functions::descriptors::call_site::CallSite;
@@ -63,7 +64,7 @@ impl<F: CachedFn> Entries<'_, F> {
         let Some(mut candidate) = Candidate::find(&function, (site, format), self.cache, &key) else {
             return None;
         };
-        let Some(mut hit) = candidate.hit(site, WINDOWS) else { return None };
+        let Some(mut hit) = candidate.hit(site, WINDOWS, self.function.database()) else { return None };
         // Only types with the same name could fail here, because `suits` has checked it.
         let Some(value) = hit.entry.stored.value_in_entry::<F::Value>(format) else { return None };
         let origin = hit.count(self.cache.is_some(), F::Returned::SHOWS_ORIGIN);
@@ -127,7 +128,12 @@ impl<'a> Candidate<'a> {
     /// The entry, if the engine allows a hit without a look-up in the store.
     #[cfg_attr(debug_assertions, inline)]
     #[cfg_attr(not(debug_assertions), inline(always))]
-    fn hit(&mut self, site: &'static CallSite, in_windows: bool) -> Option<Hit<'_>> {
+    fn hit(
+        &mut self,
+        site: &'static CallSite,
+        in_windows: bool,
+        database: Option<Database>,
+    ) -> Option<Hit<'_>> {
         let state = self.state;
         let engine = self.engine;
         let (entry, in_slot) = match &mut self.held {
@@ -137,6 +143,9 @@ impl<'a> Candidate<'a> {
             }
             Held::InStore(entry) => (&**entry, None),
         };
+        if !entry.is_for(database) {
+            return None;
+        }
         // The hash tells the engine whether the key is watched. `find_in_store` has asked that already.
         let least_hash = || in_slot.as_ref().map_or(u64::MAX, HotEntry::least_hash);
         let policy = if in_windows { Some(state.load_policy(site)) } else { None };

@@ -14,11 +14,13 @@ use crate::codegen::{CachedFn, Description, Entries, Load, OutputOf, Refresh, Re
 use crate::engine::interfaces::loader::ErrorSlot;
 use crate::entry::Entry;
 use crate::entry::cached::{Origin, Source};
+use crate::entry::database::Database;
+use crate::entry::load_policy::LoadPolicy;
 use crate::functions::descriptors::call_site::CallSite;
 use crate::key::{CallKey, KeyBuf, KeyRef};
 use crate::load::driver::result_of;
 use crate::load::error_sharing::Slot;
-use crate::load::{self, Bypass, Failure, KeyOps, Loaded, ReadAction, decide, look_up};
+use crate::load::{self, Bypass, Failure, KeyOps, Loaded, ReadAction, decide, look_up, look_up_in};
 
 /// The result of a look-up.
 #[allow(missing_debug_implementations, reason = "the return type of a function need not implement it")]
@@ -135,7 +137,11 @@ impl<F: CachedFn> Entries<'_, F> {
             write_key(of_key, &mut key);
             lacks_key = key.lacks_text();
         }
-        match search.run(&key, &mut error) {
+        let found = match function.database() {
+            None => search.run(&key, &mut error),
+            database => search.run_on_pool(database, &key, &mut error),
+        };
+        match found {
             HitOrMiss::Miss(pending) => A::miss(Load::new(function, pending)),
             HitOrMiss::Hit(answer, origin, due) => {
                 A::hit(F::Returned::join(result_of(&answer, &mut None, &mut error), origin), function, due)
@@ -184,6 +190,26 @@ impl<'c> Search<'c> {
 
     /// Looks the key up, unless the call is declined or a `refresh`. A cached error is put into `error`.
     fn run(&self, call_key: &KeyBuf, error: &mut dyn ErrorSlot) -> HitOrMiss {
+        self.run_with(look_up, call_key, error)
+    }
+
+    /// As [`run`](Self::run), for a call with a pool. It is separate, so that other calls pay nothing for it.
+    fn run_on_pool(
+        &self,
+        database: Option<Database>,
+        call_key: &KeyBuf,
+        error: &mut dyn ErrorSlot,
+    ) -> HitOrMiss {
+        self.run_with(|ops, key, policy| look_up_in(ops, key, policy, database), call_key, error)
+    }
+
+    #[inline]
+    fn run_with(
+        &self,
+        look_up: impl FnOnce(&KeyOps<'_>, KeyRef<'_>, Option<&LoadPolicy>) -> load::Lookup,
+        call_key: &KeyBuf,
+        error: &mut dyn ErrorSlot,
+    ) -> HitOrMiss {
         let site = self.values.site;
         let call_key = &CallKey::new(call_key, &site.stem);
         let is_refresh = self.request == Some(Request::Refresh);
@@ -195,7 +221,7 @@ impl<'c> Search<'c> {
         }
         with(site, self.cache, |located| match reach(site, located, call_key) {
             Reached::Bypass(record) => self.miss(Missed::Bypass(record)),
-            Reached::Key(located, key) => self.ask_store(&located, key, call_key, error),
+            Reached::Key(located, key) => self.ask_store(look_up, &located, key, call_key, error),
         })
     }
 
@@ -203,6 +229,7 @@ impl<'c> Search<'c> {
     #[inline]
     fn ask_store(
         &self,
+        look_up: impl FnOnce(&KeyOps<'_>, KeyRef<'_>, Option<&LoadPolicy>) -> load::Lookup,
         located: &Located<'_>,
         key: KeyRef<'_>,
         call_key: &CallKey<'_>,

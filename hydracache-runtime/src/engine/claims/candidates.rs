@@ -81,9 +81,10 @@ impl Engine {
         }
         let Some(entry) = self.memory.peek(claim.key.as_ref()) else { return Tick::ALWAYS };
         let given_up = entry.given_up();
+        let hangs = given_up.hangs && claim.has_database_of(&entry);
         // This may be the last reference, which must not be dropped under the lock.
         displaced.take(entry);
-        if given_up.hangs { given_up.until } else { Tick::ALWAYS }
+        if hangs { given_up.until } else { Tick::ALWAYS }
     }
 
     fn candidates(
@@ -123,7 +124,12 @@ impl Engine {
             return (usable, oldest);
         }
         let takes_public = request.mode == LoadMode::Shared;
-        let needs = Needs { type_id: claim.type_id, write: claim.write, takes_public };
+        let needs = Needs {
+            type_id: claim.type_id,
+            database: claim.settings.database,
+            write: claim.write,
+            takes_public,
+        };
         let join = Occasion::Join { call: claim, slot, validity: &self.validity, since: request.since };
         for load in slot.joinable() {
             let recency = oldest.recency_of(load, join);

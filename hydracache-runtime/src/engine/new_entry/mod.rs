@@ -104,6 +104,7 @@ impl Engine {
             deadline: spec.deadline_for_callers(created),
             idle: spec.idle(),
             windows,
+            database: settings.database,
             version: settings.version,
             // A refused entry is still built, because the caller and the waiters get its value.
             weight: *weight.as_ref().unwrap_or(&0),

@@ -7,6 +7,7 @@ use super::validation::{check_idle, check_jitter, check_lag, check_ttl, lifetime
 use crate::base::error::Error;
 use crate::base::sync::fork::process_id;
 use crate::engine::Engine;
+use crate::entry::database::Database;
 use crate::entry::load_policy::nanos;
 use crate::entry::options::{Absent, CacheOptions, NONE_TTL, Ttl};
 use crate::lease::random_number;
@@ -28,6 +29,7 @@ pub(crate) struct EntrySettings {
     pub(crate) errors: Option<Duration>,
     /// How long the source may lag, in nanoseconds; 0 if it does not.
     pub(crate) lag: u64,
+    pub(crate) database: Option<Database>,
     pub(crate) weight: Option<u32>,
     pub(crate) version: u32,
     /// The value of a load stays in the second tier.
@@ -128,6 +130,7 @@ impl Engine {
             absent,
             errors,
             lag: options.lag.map_or(Ok(0), |lag| check_lag(lag).map(nanos))?,
+            database: options.database,
             weight: options.weight,
             version,
             tier_only: options.tier_only,

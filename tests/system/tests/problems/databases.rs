@@ -116,6 +116,48 @@ pub(crate) async fn undecided_read(cured: bool) -> Runtime {
     runtime
 }
 
+#[cached(skip(db))]
+async fn level(db: &SqlitePool, tenant: usize) -> i64 {
+    sqlx::query_scalar("select 1").fetch_one(db).await.unwrap()
+}
+
+async fn two_databases() -> [SqlitePool; 2] {
+    [pool().await, SqlitePool::connect("sqlite::memory:").await.unwrap()]
+}
+
+pub(crate) async fn database_of_each_tenant(cured: bool) -> Runtime {
+    let runtime = installed(local());
+    for (tenant, db) in two_databases().await.iter().enumerate() {
+        level(db, if cured { tenant } else { 0 }).await;
+    }
+    runtime
+}
+
+pub(crate) async fn replica_of_a_function(cured: bool) -> Runtime {
+    #[cached(skip(db), one_database)]
+    async fn level_of_any(db: &SqlitePool) -> i64 {
+        level::uncached(db, 0).await
+    }
+
+    let runtime = installed(local());
+    for db in &two_databases().await {
+        if cured {
+            level_of_any(db).await
+        } else {
+            level(db, 0).await
+        };
+    }
+    runtime
+}
+
+pub(crate) async fn replica_of_a_cache(cured: bool) -> Runtime {
+    let runtime = installed(local().one_database(cured));
+    for db in &two_databases().await {
+        level(db, 0).await;
+    }
+    runtime
+}
+
 pub(crate) async fn unknown_connection(cured: bool) -> Runtime {
     struct Wrapped<C>(C);
     #[invalidates(tags = ["stock"])]

@@ -21,6 +21,7 @@ mod lifetimes;
 mod loaders;
 mod parent_lists;
 mod places;
+mod pools;
 mod recursion;
 mod rules;
 mod send;

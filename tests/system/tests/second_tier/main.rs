@@ -14,6 +14,7 @@ mod late_waiters;
 mod named_caches;
 mod outages;
 mod owners;
+mod pools;
 mod reads;
 mod refreshes;
 mod releases;

@@ -13,6 +13,7 @@ mod incidents;
 mod kinds_of_values;
 mod lambda;
 mod nested;
+mod pools;
 mod replicas;
 mod row_tags;
 mod without_result;
