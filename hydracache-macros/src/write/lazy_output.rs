@@ -11,13 +11,14 @@ use crate::cached::signature::Signature;
 use crate::diagnostics::Errors;
 use crate::parsing::types::trait_name;
 
-/// Adds an error if the output is such a value, or contains one.
-pub(super) fn refuse(signature: &Signature, errors: &mut Errors) {
+/// Adds an error if the output is such a value, or contains one. It advises `at`, which is the default of the
+/// attribute.
+pub(super) fn refuse(signature: &Signature, at: &str, errors: &mut Errors) {
     let Some((part, kind)) = signature.output_type.as_ref().and_then(lazy_part) else { return };
     let message = format!(
         "this write returns {kind}, and would invalidate before its caller has used that: move the attribute to \
          a function that returns after it has written. If the write is complete when this function returns, use \
-         `#[invalidates(.., at = \"always\")]`"
+         `#[invalidates(.., at = \"{at}\")]`"
     );
     errors.on(part, message);
 }

@@ -37,6 +37,10 @@ impl Database {
         self != other && self.0.get() & KIND == other.0.get() & KIND
     }
 
+    pub(crate) fn is_of_one_pool(self) -> bool {
+        self.0.get() & KIND == ONE_POOL
+    }
+
     /// Whether a call may use an entry or a load. One without a database agrees with all.
     #[inline]
     pub(crate) fn agree(of_call: Option<Self>, of_source: impl FnOnce() -> Option<Self>) -> bool {

@@ -22,6 +22,7 @@ impl Problem {
                 | ProblemKind::MostlyHidden
                 | ProblemKind::ManyCaches
                 | ProblemKind::LongWrite
+                | ProblemKind::TwoDatabases
         )
     }
 

@@ -227,3 +227,17 @@ async fn a_shared_connection_is_asked_for_autocommit() {
     }
     assert_eq!([is_committed::stats().hits, behind_guard::stats().hits], [1; 2]);
 }
+
+#[hydracache::test]
+async fn a_write_of_all_tags_with_a_prefix_in_a_transaction_is_covered_by_the_same_write_around_it() {
+    #[invalidates(tags = ["stock:*"])]
+    fn empty_shelves(_conn: &mut Conn) {}
+
+    #[invalidates(tags = ["stock:*"])]
+    fn close_shop() {
+        empty_shelves(&mut open(0));
+    }
+
+    close_shop();
+    assert_eq!([stock(&mut plain(1), 7), stock(&mut plain(2), 7)], [1, 1]);
+}

@@ -269,12 +269,37 @@ fn a_result_that_is_only_named_or_in_a_struct_is_stored() {
 #[test]
 fn a_result_that_nothing_can_see_is_reported_and_not_stored() {
     #[cached]
-    fn behind_alias() -> (u8, Fetched<u8>) {
-        (1, Ok(1))
+    fn behind_alias() -> (Fetched<u8>, u8) {
+        (Ok(1), 1)
     }
     isolated_sync(|| {
         (0..2).for_each(|_| _ = behind_alias());
         assert_eq!(behind_alias::stats().loads, 2);
         assert!(Runtime::current().problems().concat().contains("Write each `Result`"));
+    });
+}
+
+#[test]
+fn an_alias_in_a_pair_and_a_struct_that_is_named_like_an_alias_need_no_serde() {
+    #[derive(Clone)]
+    struct PagedResult<T>(T);
+    #[derive(Clone)]
+    struct Refused;
+    type Answer = Result<u8, Refused>;
+
+    #[cached]
+    fn pairs(fails: bool) -> Vec<(u8, Answer)> {
+        vec![(1, Ok(1)), (2, if fails { Err(Refused) } else { Ok(2) })]
+    }
+    #[cached]
+    fn search(fails: bool) -> Result<Result<PagedResult<u8>, Refused>, Refused> {
+        Ok(if fails { Err(Refused) } else { Ok(PagedResult(1)) })
+    }
+    isolated_sync(|| {
+        for fails in [false, false, true, true] {
+            assert_eq!(pairs(fails)[1].1.is_err(), fails);
+            assert_eq!(matches!(search(fails), Ok(Ok(PagedResult(1)))), !fails);
+        }
+        assert_eq!((pairs::stats().loads, search::stats().loads), (3, 3));
     });
 }

@@ -12,15 +12,24 @@ pub(super) fn may_hold_error(value: &Type) -> bool {
     !is_plain(value) || parts(value).into_iter().any(may_hold_error)
 }
 
-/// The pattern of the value in a return type. `None` if no `Result` is written in that value.
-pub(super) fn pattern_of_value(output: &Type, runtime: &Ident) -> Option<TokenStream> {
-    let value = if is_result(output) { *parts(output).first()? } else { output };
-    pattern(value, runtime)
+/// The patterns that the value in a return type may have. `None` is the default pattern of the runtime.
+///
+/// There are several if a name such as `PagedResult<T>` may be an alias of `Result`, or a struct.
+pub(super) fn patterns_of_value(output: &Type, runtime: &Ident) -> Vec<Option<TokenStream>> {
+    let value = if may_be_result(output) { parts(output).first().copied() } else { Some(output) };
+    let [with_aliases, without_aliases] =
+        [may_be_result, is_result].map(|is_result| pattern(value?, is_result, runtime));
+    let text = |pattern: &Option<TokenStream>| pattern.as_ref().map(ToString::to_string);
+    if text(&with_aliases) == text(&without_aliases) {
+        return vec![with_aliases];
+    }
+    vec![with_aliases, without_aliases]
 }
 
-fn pattern(ty: &Type, runtime: &Ident) -> Option<TokenStream> {
+/// `None` if no `Result` is written in the type.
+fn pattern(ty: &Type, is_result: fn(&Type) -> bool, runtime: &Ident) -> Option<TokenStream> {
     let no_result = || quote!(#runtime::NoResult);
-    let of_parts: Vec<_> = parts(ty).into_iter().map(|part| pattern(part, runtime)).collect();
+    let of_parts: Vec<_> = parts(ty).into_iter().map(|part| pattern(part, is_result, runtime)).collect();
     if is_result(ty) {
         let of_ok = of_parts.into_iter().next().flatten().unwrap_or_else(no_result);
         return Some(quote!(#runtime::InOk<#of_ok>));
@@ -33,10 +42,14 @@ fn pattern(ty: &Type, runtime: &Ident) -> Option<TokenStream> {
     of_parts.into_iter().flatten().next_back()
 }
 
-/// Whether the type is written as `Result`, or like `ApiResult<T>`. A plain `SearchResult` is a struct.
 fn is_result(ty: &Type) -> bool {
+    last_segment(ty).is_some_and(|name| name == "Result")
+}
+
+/// Whether the type is written as `Result`, or like `ApiResult<T>`. A plain `SearchResult` is a struct.
+fn may_be_result(ty: &Type) -> bool {
     let name = last_segment(ty).map_or_default(ToString::to_string);
-    name == "Result" || (name.ends_with("Result") && !parts(ty).is_empty())
+    is_result(ty) || (name.ends_with("Result") && !parts(ty).is_empty())
 }
 
 /// The fields of a tuple, the element of an array, the target of a reference, or the arguments of a path.

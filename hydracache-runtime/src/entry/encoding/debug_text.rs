@@ -11,14 +11,22 @@ pub(crate) struct Item {
     pub(crate) lists: Vec<Vec<Item>>,
 }
 
+/// How a list without brackets or quotes inside is parsed. An item for each byte of a file would take a
+/// hundred times its memory.
+#[derive(Clone, Copy, PartialEq)]
+enum Numbers {
+    Separate,
+    AsOneItem,
+}
+
 /// The names of the fields on the way to the first difference, such as `owner.password`. `None` if there is
 /// no difference. The result contains no data, because it is logged.
-pub(super) fn difference(one: &str, other: &str) -> Option<String> {
+pub(super) fn difference(mut one: &str, mut other: &str) -> Option<String> {
     if one == other {
         return None;
     }
-    let one = items(one);
-    let other = items(other);
+    let one = list(&mut one, None, 0, Numbers::AsOneItem);
+    let other = list(&mut other, None, 0, Numbers::AsOneItem);
     // The texts may differ only in the order of a map or a set.
     if one == other {
         return None;
@@ -61,7 +69,7 @@ fn fields_of(text: &str, name: &str) -> Option<Vec<Item>> {
         }
         let mut rest = text[at + name.len()..].trim_start().chars();
         if let Some(close) = rest.next().and_then(closing) {
-            return Some(list(&mut rest.as_str(), Some(close), 0));
+            return Some(list(&mut rest.as_str(), Some(close), 0, Numbers::Separate));
         }
     }
     None
@@ -80,7 +88,7 @@ fn is_empty(item: &Item) -> bool {
 
 /// Parses a whole `Debug` text.
 pub(crate) fn items(mut text: &str) -> Vec<Item> {
-    list(&mut text, None, 0)
+    list(&mut text, None, 0, Numbers::Separate)
 }
 
 impl Item {
@@ -107,7 +115,16 @@ impl Item {
 
 /// Reads items up to the closing bracket, and moves `rest` past it. Items in braces are sorted, because equal
 /// maps and sets may print their members in different orders.
-fn list(rest: &mut &str, close: Option<char>, depth: usize) -> Vec<Item> {
+fn list(rest: &mut &str, close: Option<char>, depth: usize, numbers: Numbers) -> Vec<Item> {
+    if numbers == Numbers::AsOneItem
+        && close == Some(']')
+        && let Some(end) = rest.find(['[', ']', '(', '{', '"', '\''])
+        && let Some(after) = rest[end..].strip_prefix(']')
+    {
+        let text = rest[..end].to_owned();
+        *rest = after;
+        return vec![Item { text, lists: Vec::new() }];
+    }
     let mut items = Vec::new();
     let mut item = Item::default();
     while let Some(next) = rest.chars().next() {
@@ -123,7 +140,7 @@ fn list(rest: &mut &str, close: Option<char>, depth: usize) -> Vec<Item> {
         if depth < MAX_DEPTH
             && let Some(close) = closing(next)
         {
-            item.lists.push(list(rest, Some(close), depth + 1));
+            item.lists.push(list(rest, Some(close), depth + 1, numbers));
         }
     }
     items.push(item);
@@ -199,6 +216,14 @@ mod tests {
         let text =
             |pin| format!(r#"Some(Team {{ id: 1, users: {{"ada": User {{ name: "a", pin: {pin} }}}} }})"#);
         assert_eq!(difference(&text(1234), &text(0)).as_deref(), Some("users.pin"));
+    }
+
+    #[test]
+    fn a_list_of_numbers_is_compared_as_one_item() {
+        let text = |map, last| format!("A {{ map: {{{map}}}, body: [1, 2, {last}], end: [[1], \"]\"] }}");
+        assert_eq!(difference(&text("1, 2", 3), &text("2, 1", 3)), None);
+        assert_eq!(difference(&text("1, 2", 3), &text("2, 1", 4)).as_deref(), Some("body"));
+        assert_eq!(list(&mut "[1, 2, 3]", None, 0, Numbers::AsOneItem)[0].lists[0].len(), 1);
     }
 
     #[test]

@@ -81,6 +81,15 @@ containers! {
     [, K, S] HashMap<K, T, S>, |map| map.values();
 }
 
+/// An alias hides its `Result` from the attribute. It is usually the second of a pair, as in `(Id, Fetched)`.
+impl<P, A, B: Results<InOk<P>>> Results<InOk<P>> for (A, B) {
+    const COUNT: usize = B::COUNT;
+
+    fn has_error(&self) -> bool {
+        B::has_error(&self.1)
+    }
+}
+
 /// Implements the traits for a tuple of these fields, and for each shorter one.
 macro_rules! tuples {
     () => {};

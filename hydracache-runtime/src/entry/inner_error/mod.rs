@@ -32,6 +32,14 @@ pub struct Searched {
     pub(crate) results: usize,
 }
 
+impl Searched {
+    /// The answer of two searches of one value. A search whose pattern does not fit the type knows no `Result`.
+    #[must_use]
+    pub fn or(self, other: Self) -> Self {
+        Self { has_error: self.has_error || other.has_error, results: self.results.max(other.results) }
+    }
+}
+
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) enum InnerError {
     #[default]

@@ -22,7 +22,7 @@ const KEPT: usize = if cfg!(hydracache_shuttle) { 1 } else { 64 };
 /// A shard with fewer versions does not look for unused ones.
 const FEW_TAGS: usize = if cfg!(hydracache_shuttle) { 1 } else { 16 };
 
-/// More starts than this are replaced by a shorter one, which covers them.
+/// A shard with this many starts replaces the older half by shorter ones, which cover them.
 const MAX_STARTS: usize = 256;
 
 /// Maps a name to its version.
@@ -40,7 +40,7 @@ struct Shard {
     in_use: usize,
     /// The hashes of names without a version, with the number of their latest invalidation.
     record: HashTable<(u64, u64)>,
-    /// The starts of which all names were invalidated, with the number of the latest time.
+    /// The starts of which all names were invalidated, with the number of the latest time. The latest is last.
     starts: Vec<(Box<str>, u64)>,
     /// The version of a name that is in neither table.
     floor: u64,
@@ -77,12 +77,12 @@ impl TagTable {
         }
     }
 
-    /// The number after which `text` was not invalidated.
-    pub(super) fn last_invalidated(&self, hash: u64, text: &str) -> u64 {
+    /// The number after which `text` was not invalidated. An invalidation up to `since` may be left out.
+    pub(super) fn last_invalidated(&self, hash: u64, text: &str, since: u64) -> u64 {
         let shard = self.shard(hash).lock();
         match shard.find(hash, text) {
             Some(version) => version.last_invalidated(),
-            None => shard.remembered(hash).max(shard.by_starts(text)),
+            None => shard.remembered(hash).max(shard.by_starts(text, since)),
         }
     }
 
@@ -112,9 +112,11 @@ impl TagTable {
     ) {
         let mut shard = self.shards[shard].lock();
         shard.invalidations += 1;
-        let kept = shard.start_to_keep(start);
-        shard.starts.retain(|(known, _)| !known.starts_with(kept));
-        shard.starts.push((kept.into(), of_shard()));
+        shard.starts.retain(|(known, _)| !known.starts_with(start));
+        if shard.starts.len() >= MAX_STARTS {
+            shard.merge_older_starts();
+        }
+        shard.starts.push((start.into(), of_shard()));
         for (_, version) in shard.versions.iter().filter(|(_, version)| starts::covers(start, version.text()))
         {
             version.invalidate(&number);
@@ -208,7 +210,7 @@ impl Shard {
         if self.versions.len() >= (2 * self.in_use).max(FEW_TAGS) {
             self.remove_unused();
         }
-        let version = Arc::new(TagVersion::new(text, self.remembered(hash).max(self.by_starts(text))));
+        let version = Arc::new(TagVersion::new(text, self.remembered(hash).max(self.by_starts(text, 0))));
         self.versions.insert_unique(hash, (hash, Arc::clone(&version)), |(hash, _)| *hash);
         version
     }
@@ -222,20 +224,31 @@ impl Shard {
         self.floor.max(recorded)
     }
 
-    /// The start itself if there is room. Otherwise its first segment, if that replaces another start, so
-    /// that many writes of `shop:{id}:*` invalidate only shops. The empty start replaces all.
-    fn start_to_keep<'a>(&self, start: &'a str) -> &'a str {
-        if self.starts.len() < MAX_STARTS {
-            return start;
+    /// Cuts the older half of the starts to their first segments, so that many writes of `shop:{id}:*` become
+    /// one of all shops. If too many segments remain, the empty start replaces them. They keep their numbers,
+    /// so an entry that was checked since then stays valid.
+    #[cold]
+    fn merge_older_starts(&mut self) {
+        let newer = self.starts.split_off(MAX_STARTS / 2);
+        let mut merged: Vec<(Box<str>, u64)> = Vec::new();
+        for (start, seq) in &self.starts {
+            let first_segment = start.split_inclusive(':').next().unwrap_or_default();
+            merged.retain(|(known, _)| **known != *first_segment);
+            merged.push((first_segment.into(), *seq));
         }
-        let first_segment = start.split_inclusive(':').next().unwrap_or_default();
-        let replaces_another = |kept: &&str| self.starts.iter().any(|(known, _)| known.starts_with(*kept));
-        [start, first_segment].into_iter().find(replaces_another).unwrap_or_default()
+        if let Some(&(_, latest)) = merged.last()
+            && merged.len() > MAX_STARTS / 4
+        {
+            merged = vec![("".into(), latest)];
+        }
+        merged.extend(newer);
+        self.starts = merged;
     }
 
-    /// The number of the latest invalidation of a start that covers the name.
-    fn by_starts(&self, text: &str) -> u64 {
-        self.starts.iter().rfind(|(start, _)| starts::covers(start, text)).map_or(0, |&(_, seq)| seq)
+    /// The number of the latest invalidation after `since` of a start that covers the name. 0 without one.
+    fn by_starts(&self, text: &str, since: u64) -> u64 {
+        let mut recent = self.starts.iter().rev().take_while(|(_, seq)| *seq > since);
+        recent.find(|(start, _)| starts::covers(start, text)).map_or(0, |&(_, seq)| seq)
     }
 
     /// Records the invalidation of a name without a version. Names with the same hash share one record, which
@@ -340,13 +353,35 @@ mod tests {
         for seq in 1..=20_000 {
             table.invalidate(&seq.to_string(), || seq);
         }
-        let last = |text| table.last_invalidated(table.hash(text), text);
+        let last = |text| table.last_invalidated(table.hash(text), text, 0);
         assert_eq!([last("1"), last("other")], [1, 0]);
         (0..SHARDS).for_each(|shard| table.forget_until(shard, 5_000));
         assert!((1..=5_000).contains(&last("1")) && (1..=5_000).contains(&last("other")));
         assert_eq!(last("5001"), 5_001);
         (0..SHARDS).for_each(|shard| table.forget_until(shard, u64::MAX));
         assert_eq!(table.most_remembered(), KEPT);
+    }
+
+    /// Invalidates 1,000 starts, with the numbers from 1 on. Returns the last invalidation of a name.
+    fn after_many_starts(start: fn(u64) -> String) -> impl Fn(&str) -> u64 {
+        let table = TagTable::without_limit();
+        for seq in 1..=1_000 {
+            (0..SHARDS).for_each(|shard| table.invalidate_start(shard, &start(seq), || seq, || seq));
+        }
+        assert!(table.shards[0].lock().starts.len() <= MAX_STARTS);
+        move |text| table.last_invalidated(table.hash(text), text, 0)
+    }
+
+    #[test]
+    fn only_older_starts_are_merged_and_none_is_lost() {
+        let older = 1_000 - MAX_STARTS as u64 / 2;
+        let last = after_many_starts(|seq| format!("shop:{seq}:"));
+        assert!((1..=1_000).all(|seq| last(&format!("shop:{seq}:order")) >= seq));
+        assert!(last("shop:0:order") <= older && last("user:1") == 0);
+
+        let last = after_many_starts(|seq| format!("{seq}:"));
+        assert!((1..=1_000).all(|seq| last(&format!("{seq}:order")) >= seq));
+        assert!(last("user:1") <= older);
     }
 
     #[test]
