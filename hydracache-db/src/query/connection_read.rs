@@ -105,15 +105,15 @@ impl<V: CacheValue> CacheRead<V> {
         self.key_kind == KeyKind::OfCollection
     }
 
-    /// The read of a query with bound values, at this place. It bypasses the cache if its key lacks them.
+    /// The read of a query that may have bound values, at this place. Without a key, it bypasses the cache.
     pub(crate) fn with_bound_values(mut self, at: &Location<'_>) -> Self {
         if self.lacks_key() {
             let finding = Finding::new(
                 format_args!(
-                    "the query of the collection `{}` at {at} has bound values, but no key",
+                    "the query of the collection `{}` at {at} may have bound values, but has no key",
                     self.key
                 ),
-                format_args!("give it a `key` with these values"),
+                format_args!("give it a `key`, which contains these values if there are any"),
             );
             self.bypass(&at.to_string(), &finding);
         }

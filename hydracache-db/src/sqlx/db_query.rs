@@ -181,7 +181,7 @@ where
         + Send
         + 'static,
 {
-    let read = if query.has_values() { read.with_bound_values(at) } else { read };
+    let read = if query.may_have_values() { read.with_bound_values(at) } else { read };
     let database = if let RunOn::Pool(pool) = &on { database_of(pool) } else { None };
     let origin = Origin::new(query.statement(read.is_lookup()), database);
     let read = read.of(origin);

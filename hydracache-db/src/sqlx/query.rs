@@ -34,8 +34,8 @@ pub trait RunQuery<DB: Database, T>: Send + 'static {
     /// is the id of a row.
     fn statement(&self, is_lookup: bool) -> Option<&str>;
 
-    /// Whether it is known to have bound values.
-    fn has_values(&self) -> bool;
+    /// Whether it may have bound values. sqlx hides those of a `Map`.
+    fn may_have_values(&self) -> bool;
 
     /// Returns the first row, if there is one.
     fn row(self, on: &mut DB::Connection) -> BoxFuture<'_, Result<Option<T>, Error>>;
@@ -103,7 +103,7 @@ where
         Some(self.statement.sql.as_str())
     }
 
-    fn has_values(&self) -> bool {
+    fn may_have_values(&self) -> bool {
         matches!(&self.statement.arguments, Some(Ok(Some(values))) if values.len() > 0)
     }
 
@@ -205,8 +205,8 @@ where
         if is_lookup { None } else { Some(std::any::type_name::<F>()) }
     }
 
-    fn has_values(&self) -> bool {
-        false
+    fn may_have_values(&self) -> bool {
+        true
     }
 
     fn row(self, on: &mut DB::Connection) -> BoxFuture<'_, Result<Option<T>, Error>> {

@@ -181,7 +181,7 @@ async fn a_collection_with_bound_values_and_no_key_is_not_cached() {
     }
     assert_eq!(loads(&db), 0);
     let problems = Runtime::builder().cache(db.cache().clone()).build().unwrap().problems().concat();
-    assert!(problems.contains("has bound values, but no key") && problems.contains(file!()), "{problems}");
+    assert!(problems.contains("bound values, but has no key") && problems.contains(file!()), "{problems}");
     for _ in 0..2 {
         db.for_collection::<Sailor>().key("crew:of:1").sqlx_all(&pool, query(1)).await.unwrap();
         db.collection::<Sailor>("crew:2").sqlx_all(&pool, query(2)).await.unwrap();
@@ -190,12 +190,45 @@ async fn a_collection_with_bound_values_and_no_key_is_not_cached() {
 }
 
 #[tokio::test]
+async fn a_collection_with_a_mapped_query_and_no_key_is_not_cached() {
+    let (pool, db) = (ship(&[1, 2]).await, in_memory());
+    let query = |id: i64| {
+        sqlx::query("select id from crew where id = $1").bind(id).try_map(|row| Sailor::from_row(&row))
+    };
+    let list = || db.for_collection::<Sailor>();
+    for id in [1, 2] {
+        assert_eq!(list().sqlx_all(&pool, query(id)).await.unwrap(), [Sailor(id)]);
+        assert_eq!(list().sqlx_one(&pool, query(id)).await.unwrap(), Sailor(id));
+        let mut transaction = db.begin(&pool).await.unwrap();
+        let row = list().cached_in_transaction().sqlx_optional(&mut transaction, query(id)).await;
+        assert_eq!(row.unwrap(), Some(Sailor(id)));
+        transaction.commit().await.unwrap();
+        let mut connection = pool.acquire().await.unwrap();
+        assert_eq!(list().sqlx_all(&mut connection, query(id)).await.unwrap(), [Sailor(id)]);
+    }
+    assert_eq!(loads(&db), 0);
+    let problems = Runtime::builder().cache(db.cache().clone()).build().unwrap().problems().concat();
+    assert!(problems.contains("give it a `key`") && problems.contains(file!()), "{problems}");
+    for id in [1, 2, 1, 2] {
+        let with_key = list().key(format!("crew:of:{id}")).sqlx_all(&pool, query(id)).await;
+        assert_eq!(with_key.unwrap(), [Sailor(id)]);
+        assert_eq!(db.for_entity::<Sailor>(id).sqlx_one(&pool, query(id)).await.unwrap(), Sailor(id));
+    }
+    assert_eq!(loads(&db), 4);
+}
+
+#[tokio::test]
 async fn a_mapped_query_counts_as_the_function_that_contains_it() {
     async fn all(db: &DbCache, pool: &SqlitePool) -> Vec<i64> {
-        db.collection("crew").sqlx_all(pool, sqlx::query(ALL).map(|row: SqliteRow| row.get(0))).await.unwrap()
+        db.collection("crew")
+            .key("crew")
+            .sqlx_all(pool, sqlx::query(ALL).map(|row: SqliteRow| row.get(0)))
+            .await
+            .unwrap()
     }
     async fn first(db: &DbCache, pool: &SqlitePool) -> Vec<i64> {
         db.collection("crew")
+            .key("crew")
             .sqlx_all(pool, sqlx::query(FIRST).map(|row: SqliteRow| row.get(0)))
             .await
             .unwrap()

@@ -22,7 +22,7 @@ pub(crate) async fn a_database_error_is_reported_and_not_cached<A: Adapter>(suit
     let refused = "select id, name, version from nothing";
     is_of_ada(&suite.adapter.one(read(), refused).await.unwrap_err(), DbErrorKind::Query);
     is_of_ada(&suite.adapter.optional(read(), refused).await.unwrap_err(), DbErrorKind::Query);
-    let error = suite.adapter.all(suite.users.collection("users"), refused).await.unwrap_err();
+    let error = suite.adapter.all(suite.users.collection("users").key("users"), refused).await.unwrap_err();
     assert_eq!(
         (error.kind(), error.entity(), error.key()),
         (DbErrorKind::Query, Some("users"), Some("db:users"))
@@ -37,7 +37,7 @@ pub(crate) async fn a_mapping_error_is_reported_and_not_cached<A: Adapter>(suite
     let read = || suite.query(1).with_name("load-user");
     is_of_ada(&suite.adapter.one(read(), without).await.unwrap_err(), DbErrorKind::Mapping);
     is_of_ada(&suite.adapter.optional(read(), without).await.unwrap_err(), DbErrorKind::Mapping);
-    let error = suite.adapter.all(suite.users.collection("users"), without).await.unwrap_err();
+    let error = suite.adapter.all(suite.users.collection("users").key("users"), without).await.unwrap_err();
     assert_eq!(error.kind(), DbErrorKind::Mapping);
     assert!(!suite.is_cached(1).await);
     assert_eq!(suite.name(1).await, "Ada");

@@ -171,7 +171,7 @@ impl<A: Adapter> Race<A> {
         let adapter = suite.adapter.clone();
         match way {
             0 => vec![adapter.one(suite.query(id), &by_id(id)).await.unwrap()],
-            1 => adapter.all(suite.users.collection("users"), EVERYBODY).await.unwrap(),
+            1 => adapter.all(suite.users.collection("users").key("users"), EVERYBODY).await.unwrap(),
             2 => {
                 let load =
                     || async move { Ok::<_, super::BoxError>(adapter.plain(by_id(id)).await?.remove(0)) };

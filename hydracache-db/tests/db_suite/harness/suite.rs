@@ -71,7 +71,8 @@ impl<A: Adapter> Suite<A> {
 
     /// The names of all users, read as a collection.
     pub(crate) async fn names(&self) -> Vec<String> {
-        let everybody = self.adapter.all(self.users.collection("users"), EVERYBODY).await.unwrap();
+        let everybody =
+            self.adapter.all(self.users.collection("users").key("users"), EVERYBODY).await.unwrap();
         everybody.into_iter().map(|user| user.name).collect()
     }
 
