@@ -126,7 +126,9 @@ impl Cause {
         match self {
             Self::Truncate => "because of `truncate`".to_owned(),
             Self::RowLimit => "because statements exceeded the `row_limit`".to_owned(),
-            Self::IdType => "because they cannot know how Rust writes its id, such as an enum".to_owned(),
+            Self::IdType => {
+                "because they cannot know how Rust writes its id or its tenant, such as an enum".to_owned()
+            }
             Self::ColumnType { .. } => "because a column in a tag now has an unsupported type".to_owned(),
             Self::Error { sqlstate, .. } => format!("because they fail with SQLSTATE {sqlstate}"),
             Self::Unknown => "because of `truncate`, the `row_limit` or a changed column".to_owned(),
@@ -139,8 +141,9 @@ impl Cause {
             Self::RowLimit => {
                 "change fewer rows per statement, raise `row_limit`, or move unrelated functions to another cache".to_owned()
             }
-            Self::IdType => "give the entity `id = String`, pass it the text of the database, and install the triggers \
-                             again; keep dates between the years 1 and 9999"
+            Self::IdType => "let the `KeySegment` of that type write what the database stores, with \
+                             `const IS_PLAIN: bool = true`, and install the triggers again; a manual `CacheEntity` \
+                             also needs `IS_TENANT_PLAIN`; keep dates between the years 1 and 9999"
                 .to_owned(),
             Self::ColumnType { function } | Self::Error { function, .. } => format!(
                 "if a column was renamed, dropped or changed, run `drop function {function} cascade`, and install \

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use ::sqlx::ConnectOptions as _;
 use ::sqlx::sqlite::SqliteConnectOptions;
-use hydracache_runtime::{CacheEntity, CacheKeyBuilder};
+use hydracache_runtime::{CacheEntity, CacheKeyBuilder, KeySegment};
 use tokio::sync::mpsc;
 
 use super::after_commit::{invalidate_again, schema_version};
@@ -29,6 +29,7 @@ impl SqliteFeed {
 
 impl SqliteFeedBuilder {
     /// Watches the table of an entity. The id of the entity must be the table's `integer primary key`.
+    /// Unless its type is [plain](KeySegment::IS_PLAIN), each change invalidates the whole namespace.
     ///
     /// # Errors
     ///
@@ -40,7 +41,13 @@ impl SqliteFeedBuilder {
             return Err(DbError::new(DbErrorKind::NoTable, context, message));
         };
         let entity = CacheKeyBuilder::new().segment(E::ENTITY).build_string();
-        self.tables.push(WatchedTable { name, entity, collection: E::collection_tag(), db: db.clone() });
+        self.tables.push(WatchedTable {
+            name,
+            entity,
+            is_id_plain: E::Id::IS_PLAIN,
+            collection: E::collection_tag(),
+            db: db.clone(),
+        });
         Ok(self)
     }
 

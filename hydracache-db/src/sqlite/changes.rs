@@ -13,6 +13,8 @@ pub(super) struct WatchedTable {
     pub(super) name: &'static str,
     /// The escaped name of the entity. With the id of a row, it is the tag of the row.
     pub(super) entity: String,
+    /// Whether that tag has the number of the row. An enum has the name of its variant instead.
+    pub(super) is_id_plain: bool,
     /// The collection whose lists may contain the rows.
     pub(super) collection: Option<String>,
     pub(super) db: DbCache,
@@ -22,10 +24,11 @@ pub(super) struct WatchedTable {
 pub(super) type Changes = BTreeSet<(usize, i64)>;
 
 /// Invalidates the changed rows. No changes at all means that SQLite did not report them, so everything is
-/// invalidated.
+/// invalidated. So is a changed table whose tags are unknown.
 pub(super) fn invalidate(tables: &[WatchedTable], changes: &Changes) {
-    if changes.is_empty() {
-        for table in tables {
+    for (index, table) in tables.iter().enumerate() {
+        let has_unknown_rows = !table.is_id_plain && changes.iter().any(|(changed, _)| *changed == index);
+        if changes.is_empty() || has_unknown_rows {
             table.db.clear().fire();
             functions_with_tags().for_each(|function| request(table.db.cache(), &function).fire());
         }

@@ -9,7 +9,7 @@ use hydracache_db::sqlite::SqliteFeed;
 use hydracache_db::{CacheEntity, DbCache, DbErrorKind};
 use hydracache_runtime::HydraCache;
 use sqlx::sqlite::{SqliteConnectOptions, SqliteJournalMode, SqlitePoolOptions};
-use sqlx::{AssertSqlSafe, SqlitePool};
+use sqlx::{AssertSqlSafe, ConnectOptions as _, SqlitePool};
 
 #[derive(Debug, Clone, PartialEq, serde::Serialize, serde::Deserialize)]
 struct User(i64, String);
@@ -90,6 +90,34 @@ async fn only_changed_rows_are_loaded_again() {
     assert_eq!(service.loads(), loads + 1);
     service.write("delete from users where id = 2").await;
     assert_eq!((service.name(2).await, service.count().await), (None, 1));
+}
+
+#[tokio::test]
+async fn a_row_whose_id_is_a_rust_enum_is_loaded_again() {
+    #[derive(hydracache_db::HydraCacheEntity)]
+    #[hydracache(entity = "plan", table = "plans", id = Level)]
+    struct Plan;
+
+    #[derive(hydracache::KeySegment)]
+    enum Level {
+        Free,
+    }
+
+    let (url, _folder) = servers::sqlite();
+    let options = SqliteConnectOptions::from_str(&url).unwrap();
+    let plans = DbCache::new(HydraCache::local().build(), "plans");
+    let feed = SqliteFeed::builder().rows_of::<Plan>(&plans).unwrap().start(&options).await.unwrap();
+    let mut connection = options.connect().await.unwrap();
+    let create = "create table plans (id integer primary key, price int); insert into plans values (1, 0)";
+    sqlx::raw_sql(create).execute(&mut connection).await.unwrap();
+    feed.attach(&mut connection).await.unwrap();
+    for expected in 1..=3 {
+        sqlx::raw_sql("update plans set price = price + 1").execute(&mut connection).await.unwrap();
+        feed.caught_up().await.unwrap();
+        let query = sqlx::query_scalar("select price from plans where id = 1");
+        let price = plans.entity::<i64>("plan", Level::Free).sqlx_one(&mut connection, query).await;
+        assert_eq!(price.unwrap(), expected);
+    }
 }
 
 #[tokio::test]

@@ -36,6 +36,7 @@ macro_rules! integers {
         }
 
         impl KeySegment for $t {
+            const IS_PLAIN: bool = true;
             const MAY_BEGIN_WITH_MARK: bool = false;
             const IS_BYTE: bool = matches!($list, Kind::BYTES);
 
@@ -97,6 +98,7 @@ fn signed<T: Default + PartialOrd>(value: T) -> Kind {
 }
 
 impl KeySegment for u128 {
+    const IS_PLAIN: bool = true;
     const MAY_BEGIN_WITH_MARK: bool = false;
 
     fn write_segment(&self, out: &mut SegmentWriter<'_>) {
@@ -105,6 +107,7 @@ impl KeySegment for u128 {
 }
 
 impl KeySegment for i128 {
+    const IS_PLAIN: bool = true;
     const MAY_BEGIN_WITH_MARK: bool = false;
 
     fn write_segment(&self, out: &mut SegmentWriter<'_>) {
@@ -116,6 +119,7 @@ impl KeySegment for i128 {
 macro_rules! non_zero {
     ($($t:ident),*) => {$(
         impl KeySegment for num::$t {
+            const IS_PLAIN: bool = true;
             const MAY_BEGIN_WITH_MARK: bool = false;
 
             #[inline]

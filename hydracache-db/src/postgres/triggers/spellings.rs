@@ -4,8 +4,8 @@
 //! driver decodes it into. Unlike the usual text, these spellings do not depend on the writer's session.
 
 use std::any::type_name;
-use std::borrow::Cow;
-use std::sync::Arc;
+
+use hydracache_runtime::{CacheEntity, KeySegment};
 
 use super::text::identifier;
 use super::{Triggers, column_tag};
@@ -13,36 +13,35 @@ use super::{Triggers, column_tag};
 /// The types that [`spellings`] knows.
 const SPELLED_TYPES: &str = "'{bytea, bpchar, inet, date, timestamp, timestamptz}'::regtype[]";
 
+/// The types of texts and integers, in which drivers store Rust enums. `citext` may be in any schema.
+const TEXT_OR_INTEGER: &str = "id_type = any ('{int2, int4, int8, text, varchar, bpchar}'::regtype[]) \
+                               or id_type = '\"char\"'::regtype or id_type::text like '%citext'";
+
 /// What is known of the Rust type that holds a column.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum RustType {
     /// An integer, `bool` or `Uuid`. It has the text of each column that it can be decoded from.
+    Primitive,
+    /// It is written as what the database stores, see [`KeySegment::IS_PLAIN`].
     Plain,
-    /// A string, so it contains the database's text. A tenant counts as one, because its type is not known.
-    Text,
     Other,
 }
 
 impl RustType {
-    /// Goes by the name, because an id need not be `'static`. `Other` is safe for any type.
-    pub(super) fn of<Id: ?Sized>() -> Self {
-        let name = type_name::<Id>();
-        let plain = ["i8", "i16", "i32", "i64", "u8", "u16", "u32", "u64", "bool", "uuid::Uuid"];
-        let texts = [
-            type_name::<str>(),
-            type_name::<&str>(),
-            type_name::<String>(),
-            type_name::<Box<str>>(),
-            type_name::<Arc<str>>(),
-            type_name::<Cow<'_, str>>(),
-        ];
-        if plain.contains(&name) {
+    /// Goes by the name, because an id need not be `'static`.
+    pub(super) fn of_id<E: CacheEntity>() -> Self {
+        let primitives = ["i8", "i16", "i32", "i64", "u8", "u16", "u32", "u64", "bool", "uuid::Uuid"];
+        if primitives.contains(&type_name::<E::Id>()) {
+            Self::Primitive
+        } else if E::Id::IS_PLAIN {
             Self::Plain
-        } else if texts.contains(&name) {
-            Self::Text
         } else {
             Self::Other
         }
+    }
+
+    pub(super) fn of_tenant<E: CacheEntity>() -> Self {
+        if E::IS_TENANT_PLAIN { Self::Plain } else { Self::Other }
     }
 }
 
@@ -56,15 +55,18 @@ impl Triggers {
         let type_in = |rows| format!("(select {} from {rows} limit 1)", base_type(&value_in(rows)));
         let others = format!("other_{values}");
         let collect = self.collect(&others, [column], |rows| spellings(&value_in(rows)));
-        // The label of an enum need not be the name of its variant, and floats have several texts. The other
-        // categories are arrays, times and intervals.
+        // The stored value of an enum need not be the name of its variant, and floats have several texts. The
+        // other categories are arrays, times and intervals.
         let if_unknown = if rust_type == RustType::Other {
             format!(
-                "            elsif not {} then
+                "            if {TEXT_OR_INTEGER} then
+                {others} := array[null];
+            elsif id_type <> all ({SPELLED_TYPES}) and not {} then
                 if id_type in ('float4'::regtype, 'float8'::regtype)
                     or (select typcategory in ('E', 'A', 'D', 'T') from pg_type where oid = id_type) then
                     {others} := array[null];
                 end if;
+            end if;
 ",
                 column_tag::has_same_text("id_type")
             )
@@ -78,8 +80,8 @@ impl Triggers {
 {collect}                {others} := array(
                     select unnest(of_row::text[]) from unnest({others}) of_row
                     except select replace(one, '%', '%25') from unnest({values}) one where one is not null);
-{if_unknown}            end if;
-            if array_position({others}, null) is not null then
+            end if;
+{if_unknown}            if array_position({others}, null) is not null then
                 ids := null;
                 cause := 'id_type';
             end if;

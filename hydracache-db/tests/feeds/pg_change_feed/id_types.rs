@@ -1,13 +1,16 @@
 //! Ids and tenants whose text in PostgreSQL is not that of their Rust value.
 
+use std::borrow::Cow;
 use std::marker::PhantomData;
 use std::net::{IpAddr, Ipv6Addr};
+use std::num::NonZeroU32;
 use std::time::{Duration, SystemTime};
 
+use hydracache::key::SegmentWriter;
 use hydracache::prelude::*;
 use hydracache_db::{CacheEntity, postgres};
 
-use crate::pg_change_feed::{Service, run};
+use crate::pg_change_feed::{Service, User, run};
 
 struct Thing<Id>(PhantomData<Id>);
 
@@ -32,13 +35,37 @@ fn tag(id: impl KeySegment) -> String {
 async fn with_things<Id: KeySegment>(column: &str) -> Option<Service> {
     let service = Service::start().await?;
     let create = format!(
-        "create type status as enum ('in_progress'); create domain digest as bytea;
+        "create type status as enum ('in_progress'); create domain digest as bytea; create domain label as text;
         create table things (id {column}, tenant bytea, visits int)"
     );
     run(&service.pool, &create).await;
     let triggers = postgres::triggers::<Thing<Id>>().unwrap().ignore_columns(["visits"]).unwrap();
     triggers.with_tenant().unwrap().row_limit(3).install(&service.pool).await.unwrap();
     Some(service)
+}
+
+impl Service {
+    /// Which queries a foreign write invalidates, if each has one of these tags.
+    async fn reached_in_queries(&self, sql: &str, tags: &[String]) -> Vec<String> {
+        let is_loaded = async |tag: &String| {
+            let before = self.loads();
+            let query = self.users.cached::<u8>().key(tag).tag(tag.as_str());
+            query.load(|| async { Ok::<_, std::io::Error>(1) }).await.unwrap();
+            self.loads() > before
+        };
+        self.feed.caught_up().await.unwrap();
+        for tag in tags {
+            is_loaded(tag).await;
+        }
+        self.write(sql).await;
+        let mut reached = Vec::new();
+        for tag in tags {
+            if is_loaded(tag).await {
+                reached.push(tag.clone());
+            }
+        }
+        reached
+    }
 }
 
 /// Each kind of write must invalidate all `tags`, and nothing else, whatever the settings of its session are.
@@ -160,11 +187,143 @@ async fn an_enum_invalidates_the_whole_table_unless_the_id_is_its_label() {
     assert!(!service.ends_everything("update things set visits = 1").await);
 
     let Some(service) = with_things::<Status>("status").await else { return };
-    service.problem_of_ten(insert, "`id = String`").await;
+    service.problem_of_ten(insert, "`const IS_PLAIN: bool = true`").await;
 
     let Some(service) = with_things::<String>("status").await else { return };
     assert_reported(&service, "'in_progress'", &[tag("in_progress")]).await;
     assert!(!service.ends_everything(insert).await);
+}
+
+#[tokio::test]
+async fn a_rust_enum_over_a_text_or_an_integer_invalidates_its_reads() {
+    let texts = ["text", "varchar(20)", "char(20)", "label"].map(|column| (column, "'in_progress'"));
+    let integers = ["smallint", "int", "bigint", "\"char\""].map(|column| (column, "'1'"));
+    for (column, value) in texts.into_iter().chain(integers) {
+        let Some(service) = with_things::<Status>(column).await else { return };
+        let insert = format!("insert into things values ({value})");
+        for write in [&insert, "update things set tenant = 'a'", "delete from things"] {
+            let tags = [tag(Status::InProgress)];
+            assert_eq!(service.reached_in_queries(write, &tags).await, tags, "{column}: {write}");
+        }
+        assert!(!service.ends_everything("delete from things").await, "no row has changed");
+    }
+}
+
+#[tokio::test]
+async fn so_does_each_type_that_is_not_written_as_its_plain_value() {
+    #[derive(KeySegment)]
+    struct Wrapped(Status);
+
+    struct Prefixed(i64);
+
+    impl KeySegment for Prefixed {
+        fn write_segment(&self, out: &mut SegmentWriter<'_>) {
+            out.text(&format!("thing_{}", self.0));
+        }
+    }
+
+    async fn assert_invalidated<Id: KeySegment>(id: Id) {
+        let Some(service) = with_things::<Id>("bigint").await else { return };
+        let tags = [tag(id)];
+        assert_eq!(service.reached_in_queries("insert into things values (1)", &tags).await, tags);
+    }
+
+    assert_invalidated(Wrapped(Status::InProgress)).await;
+    assert_invalidated(Some(Status::InProgress)).await;
+    assert_invalidated(Prefixed(1)).await;
+    assert_invalidated(Some(Some(1))).await;
+}
+
+#[tokio::test]
+async fn a_plain_value_invalidates_only_its_row_in_any_wrapper() {
+    #[derive(KeySegment)]
+    struct Number(i64);
+
+    #[derive(KeySegment)]
+    struct Name {
+        text: Box<str>,
+    }
+
+    async fn assert_only_row<Id: KeySegment>(column: &str, id: Id) {
+        let Some(service) = with_things::<Id>(column).await else { return };
+        let tags = [tag(id), tag("other")];
+        assert_eq!(service.reached_in_queries("insert into things values ('1')", &tags).await, tags[..1]);
+    }
+
+    assert_only_row("bigint", Number(1)).await;
+    assert_only_row("bigint", Some(Number(1))).await;
+    assert_only_row("int", NonZeroU32::MIN).await;
+    assert_only_row("text", Name { text: "1".into() }).await;
+    assert_only_row("text", Cow::Borrowed("1")).await;
+    assert_only_row("text", IgnoreCase("1")).await;
+}
+
+#[tokio::test]
+async fn an_enum_that_writes_what_is_stored_and_says_so_invalidates_only_its_row() {
+    struct InProgress;
+
+    impl KeySegment for InProgress {
+        const IS_PLAIN: bool = true;
+
+        fn write_segment(&self, out: &mut SegmentWriter<'_>) {
+            out.text("in_progress");
+        }
+    }
+
+    for column in ["text", "status"] {
+        let Some(service) = with_things::<InProgress>(column).await else { return };
+        let tags = [tag(InProgress), tag("other")];
+        assert_eq!(
+            service.reached_in_queries("insert into things values ('in_progress')", &tags).await,
+            tags[..1]
+        );
+    }
+}
+
+#[tokio::test]
+async fn a_manual_entity_that_does_not_call_its_tenant_plain_invalidates_the_whole_table() {
+    let Some(service) = with_things::<i64>("bigint").await else { return };
+    run(&service.pool, "alter table things alter tenant type smallint using null").await;
+    service.problem_of_ten("insert into things values (1, 1)", "`IS_TENANT_PLAIN`").await;
+
+    postgres::triggers::<User>().unwrap().with_tenant().unwrap().install(&service.pool).await.unwrap();
+    assert!(!service.ends_everything("update users set name = 'Joan' where id = 1").await);
+}
+
+#[tokio::test]
+async fn a_tenant_that_is_a_rust_enum_invalidates_its_reads() {
+    #[derive(HydraCacheEntity)]
+    #[hydracache(entity = "task", table = "tasks")]
+    struct Task {
+        #[hydracache(id)]
+        id: i64,
+        #[hydracache(tenant)]
+        tenant: Status,
+    }
+
+    #[derive(HydraCacheEntity)]
+    #[hydracache(entity = "chore", table = "tasks")]
+    struct Chore {
+        #[hydracache(id)]
+        id: i64,
+        #[hydracache(tenant)]
+        tenant: String,
+    }
+
+    async fn reached<E: CacheEntity>(column: &str, value: &str, tags: &[String]) -> Option<Vec<String>> {
+        let service = with_things::<i64>("bigint").await?;
+        run(&service.pool, &format!("create table tasks (id bigint, tenant {column})")).await;
+        postgres::triggers::<E>().unwrap().with_tenant().unwrap().install(&service.pool).await.unwrap();
+        Some(service.reached_in_queries(&format!("insert into tasks values (1, '{value}')"), tags).await)
+    }
+
+    let of_variant = [Tag::entity("tenant", Status::InProgress).to_string()];
+    for (column, value) in [("status", "in_progress"), ("text", "in_progress"), ("smallint", "1")] {
+        let Some(by_enum) = reached::<Task>(column, value, &of_variant).await else { return };
+        assert_eq!(by_enum, of_variant, "{column}");
+        let of_texts = [format!("tenant:{value}"), "tenant:other".to_owned()];
+        assert_eq!(reached::<Chore>(column, value, &of_texts).await.unwrap(), of_texts[..1], "{column}");
+    }
 }
 
 #[tokio::test]

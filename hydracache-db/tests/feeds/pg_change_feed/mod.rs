@@ -47,6 +47,7 @@ impl CacheEntity for User {
     const TABLE: Option<&'static str> = Some("users");
     const ID_COLUMN: Option<&'static str> = Some("id");
     const TENANT_COLUMN: Option<&'static str> = Some("tenant");
+    const IS_TENANT_PLAIN: bool = true;
 
     fn cache_id(&self) -> Option<&i64> {
         Some(&self.id)

@@ -77,6 +77,11 @@ pub trait CacheEntity {
     /// The tenant column of the table.
     const TENANT_COLUMN: Option<&'static str> = None;
 
+    /// [`KeySegment::IS_PLAIN`] of the type in the tenant column, as in `= i64::IS_PLAIN`. The derive sets it
+    /// for an entity with a table. With the default, `false`, triggers that report a tenant of a text or
+    /// integer column invalidate the whole table.
+    const IS_TENANT_PLAIN: bool = false;
+
     /// Whether ids that differ only in upper and lower case are the same, as in a case-insensitive column.
     /// See [`IgnoreCase`](crate::IgnoreCase).
     const IGNORE_CASE: bool = false;
@@ -136,6 +141,7 @@ impl<E: CacheEntity> CacheEntity for Box<E> {
     const TABLE: Option<&'static str> = E::TABLE;
     const ID_COLUMN: Option<&'static str> = E::ID_COLUMN;
     const TENANT_COLUMN: Option<&'static str> = E::TENANT_COLUMN;
+    const IS_TENANT_PLAIN: bool = E::IS_TENANT_PLAIN;
     const IGNORE_CASE: bool = E::IGNORE_CASE;
     const IS_DERIVED: bool = E::IS_DERIVED;
 
