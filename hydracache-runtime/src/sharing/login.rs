@@ -1,4 +1,4 @@
-//! Refuses a start with a wrong login. Such a process would write without telling the others.
+//! Refuses a start with a login that can never work. Such a process would write without telling the others.
 
 use std::time::Duration;
 
@@ -8,7 +8,7 @@ use super::bus::LoginCheck;
 use super::bus_worker::Link;
 use crate::base::sync::block_on;
 use crate::base::time::sleep::{first_of, system_sleep};
-use crate::problem::{Finding, finding};
+use crate::problem::Finding;
 
 /// How long a start waits for the servers. One that has not answered by then counts as down, which allows
 /// the start.
@@ -22,8 +22,8 @@ pub(super) fn refused_logins<'a>(caches: impl Iterator<Item = (&'a str, &'a Link
 
 async fn refusal(cache: &str, check: LoginCheck) -> Option<Finding> {
     let reason = first_of(check, system_sleep(LOGIN_TIMEOUT)).await??;
-    Some(finding!(
-        "other processes would miss the writes of the cache `{cache}`, because {reason}",
-        fix = "correct the user and the password"
-    ))
+    Some(
+        reason
+            .prefixed(format_args!("other processes would miss the writes of the cache `{cache}`, because ")),
+    )
 }

@@ -6,7 +6,7 @@ use redis::{AsyncConnectionConfig, Cmd, ConnectionInfo, RedisConnectionInfo};
 use tokio::sync::Notify;
 use tokio::time::timeout;
 
-use super::login::NotConnected;
+use super::login::{NotConnected, Refusal};
 use super::node::{Node, SERVER_TIMEOUT, at};
 use super::{Link, RedisServer};
 
@@ -25,7 +25,7 @@ impl RedisServer {
     ) -> Result<Link, NotConnected> {
         let url = self.url.as_ref().map_err(Clone::clone)?;
         let mut problems = Vec::new();
-        let mut is_login_refused = false;
+        let mut refusal = None;
         let login = self.credentials.log_in_at(&url.hosts[0]).await?;
         for host in &url.hosts {
             let host = &login.clone().set_addr(host.addr().clone());
@@ -46,12 +46,12 @@ impl RedisServer {
             match opened.await {
                 Ok(opened) => return Ok(opened),
                 Err(failure) => {
-                    is_login_refused |= failure.is_login_refused;
+                    refusal = refusal.or(failure.refusal);
                     problems.push(format!("{asked}: {}", failure.problem));
                 }
             }
         }
-        Err(NotConnected { problem: with_advice_on_login(&login, problems.join("; ")), is_login_refused })
+        Err(NotConnected { problem: with_advice_on_login(&login, problems.join("; ")), refusal })
     }
 
     /// Connects to a server, or to the one to which it refers. `asked` names the server that an error is
@@ -70,7 +70,10 @@ impl RedisServer {
                 // With `ASK`, this server still owns the slot, and is moving it.
                 Err(error) if error.code() != Some("ASK") => {
                     let Some((to, _)) = error.redirect_node() else {
-                        return Err(NotConnected::after(&error, error.to_string()));
+                        return Err(NotConnected {
+                            problem: error.to_string(),
+                            refusal: Refusal::of_probe(&error),
+                        });
                     };
                     let from = node.info.addr().to_string();
                     node = in_time(self.referred(node.info, opened.connection.clone(), to)).await??;

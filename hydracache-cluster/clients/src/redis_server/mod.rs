@@ -5,7 +5,7 @@
 //! | `url.rs` | reads the URL, and finds the parts of it that have no effect |
 //! | `discovery.rs` | the way to the server that accepts writes: Sentinels and clusters |
 //! | `node.rs` | connects to one server, under a name that its certificate has |
-//! | `login.rs` | tells a refused login from a server that is down |
+//! | `login.rs` | tells settings that a server refuses from a server that is down |
 //! | `credentials.rs` | logins that change |
 //! | `tls.rs` | encrypted connections |
 //! | `answers.rs` | errors among the answers |
@@ -35,6 +35,7 @@ pub(crate) use answers::{accepted, is_full, is_refused, is_unsupported};
 pub use credentials::RedisCredentials;
 pub(crate) use identity::{Identity, field as info_field};
 pub(crate) use link::Link;
+pub(crate) use login::Access;
 
 /// One or more servers of Redis or Valkey, and how to log in there.
 ///

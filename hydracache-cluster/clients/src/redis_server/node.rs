@@ -13,8 +13,7 @@ use tokio::sync::Notify;
 use tokio::task::JoinSet;
 
 use super::RedisServer;
-use super::login::NotConnected;
-use super::login::refuses_login;
+use super::login::{NotConnected, Refusal};
 use super::tls::MAY_LACK_TLS;
 
 /// How long one server may take to accept a connection and to answer the first commands.
@@ -78,7 +77,7 @@ impl RedisServer {
                     Err(error) => self.login_problem(&node.info, &error),
                 };
                 // The certificate has this name, so the first problem was not the real one.
-                if failure.is_login_refused {
+                if failure.refusal.is_some() {
                     return Err(failure);
                 }
             }
@@ -93,7 +92,7 @@ impl RedisServer {
         let text = text.split(", with args beginning with").next().unwrap_or_default();
         let was_closed = error.is_connection_dropped() && !error.is_connection_refusal();
         let problem = if was_closed { self.with_advice_on_tls(to, text) } else { text.to_owned() };
-        NotConnected::after(error, problem)
+        NotConnected { problem, refusal: Refusal::of_greeting(error) }
     }
 
     /// A server never answers if only one of the two sides uses TLS.
@@ -137,7 +136,7 @@ impl RedisServer {
         let older = match self.greet_with_resp2(&to, alias).await {
             Ok(older) => older,
             // A server without RESP3 looks at the login only now.
-            Err(error) if refuses_login(&error) => return Err(error),
+            Err(error) if Refusal::of_greeting(&error).is_some() => return Err(error),
             Err(_) => return Err(refusal),
         };
         Ok(with_resp3().await.unwrap_or_else(|_| (older, Arc::default())))
