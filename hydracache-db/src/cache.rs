@@ -5,9 +5,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use hydracache_runtime::db_support::{
-    KeyBuf, add_namespace, collection_of_any_row, count_as, functions_with_tags, in_any_namespace,
-    instead_of_long, invalidate_exactly, is_in_memory, is_key_of_function, list_for_other_writers, or_found,
-    publish_too, state_of,
+    KeyBuf, add_namespace, collection_of_any_row, count_as, erase_cleared, functions_with_tags,
+    in_any_namespace, instead_of_long, invalidate_exactly, is_in_memory, is_key_of_function,
+    list_for_other_writers, or_found, publish_too, state_of,
 };
 use hydracache_runtime::{
     CacheEntity, CacheInvalidation, CacheKeyBuilder, CacheResult, CacheValue, CommitList, HydraCache,
@@ -228,10 +228,13 @@ impl DbCache {
     #[track_caller]
     pub fn clear(&self) -> WriteReceipt {
         let list = CommitList::announced();
-        for what in self.namespace_invalidations() {
-            list.add_exactly(self.cache(), &what);
+        let cleared = self.namespace_invalidations();
+        for what in &cleared {
+            list.add_exactly(self.cache(), what);
         }
-        self.published(list.commit(), || self.namespace_invalidations())
+        let receipt = list.commit();
+        erase_cleared(self.cache(), &cleared);
+        self.published(receipt, || cleared)
     }
 
     /// Makes invalidations outside of transactions call `publish`.

@@ -7,7 +7,8 @@
 //! | after an invalidation of | the candidates are |
 //! |---|---|
 //! | a key | its names for each listed type, build and query |
-//! | a function, a prefix or the cache | found by a scan |
+//! | a prefix, the cache, or a namespace by `clear` | found by a scan |
+//! | a namespace by any other write, such as `all(..)` | not searched: each such write would scan the server |
 //! | a tag | unknown: there is no index from tags to keys |
 //!
 //! Each further recent build, up to 16, adds one command to the invalidation of a key.
@@ -96,13 +97,23 @@ impl SecondTier {
                 CacheInvalidation::Key(key) if self.names.may_have_value(key) => {
                     erasable.keys.push(key.clone());
                 }
-                CacheInvalidation::Namespace(_) | CacheInvalidation::Prefix(_) | CacheInvalidation::Flush => {
+                CacheInvalidation::Prefix(_) | CacheInvalidation::Flush => {
                     erasable.groups.extend(self.names.of_invalidation(one));
                 }
                 _ => {}
             }
         }
         erasable
+    }
+
+    /// Erases the values of namespaces that were cleared, see [`erase_later`](Self::erase_later).
+    pub(in crate::sharing) fn erase_cleared(self: &Arc<Self>, cleared: &[CacheInvalidation]) {
+        if self.config.tier.stored_values().is_none() {
+            return;
+        }
+        let namespaces = cleared.iter().filter(|one| matches!(one, CacheInvalidation::Namespace(_)));
+        let groups = namespaces.flat_map(|namespace| self.names.of_invalidation(namespace)).collect();
+        self.erase_later(Erasable { keys: Vec::new(), groups });
     }
 
     /// Erases in the background. Call it after the invalidation was queued, and before its caller can

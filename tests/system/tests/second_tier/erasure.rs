@@ -4,7 +4,7 @@ use std::sync::atomic::Ordering::SeqCst;
 use std::time::Duration;
 
 use hydracache::tier::RedisTier;
-use hydracache::{CacheOptions, HydraCache, Runtime, cached};
+use hydracache::{CacheOptions, HydraCache, Runtime, cached, invalidates};
 
 use crate::releases::run_as;
 use crate::support::{HUNG, cache, in_redis, on, on_both, unique_prefix};
@@ -120,6 +120,35 @@ async fn clear_and_flush_erase_the_earlier_values_and_keep_markers_and_newer_val
         })
         .await;
     assert_eq!((server.texts(), markers()), (vec!["webhook 2"], before));
+}
+
+#[tokio::test]
+async fn a_write_of_all_entries_invalidates_them_without_a_scan() {
+    #[invalidates(all(webhook), notice())]
+    async fn rotate_secrets() {}
+
+    let Some(server) = Server::new() else { return };
+    server.store_all().await;
+    server.run(rotate_secrets()).await;
+    assert_eq!(server.texts(), ["webhook 1", "webhook 2", "manual"]);
+    assert_eq!(server.run(async { webhook::find(1).await }).await, None);
+}
+
+#[tokio::test]
+async fn a_prefix_and_the_clear_of_a_namespace_erase_their_values() {
+    let Some(server) = Server::new() else { return };
+    for way in 0..3 {
+        server.store_all().await;
+        let invalidate = async {
+            match way {
+                0 => cache().invalidate_prefix("manual").fire(),
+                1 => cache().typed::<String>("manual").clear().fire(),
+                _ => hydracache_db::DbCache::new(cache(), "manual").clear().fire(),
+            }
+        };
+        server.run(invalidate).await;
+        assert_eq!(server.texts(), ["webhook 1", "webhook 2", "notice"], "way {way}");
+    }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
