@@ -69,14 +69,15 @@ fn a_worker_without_the_type_of_a_row_invalidates_its_lists() {
     });
 }
 
+/// The length of the list that a query returns.
+async fn count(namespace: &str) -> usize {
+    let rows = (0..load().unwrap()).map(Clerk).collect();
+    let list = DbCache::new(cache(), namespace).for_collection::<Clerk>();
+    list.load_all(|| async { Ok::<_, &str>(rows) }).await.unwrap().len()
+}
+
 #[test]
 fn a_worker_without_the_type_of_a_row_invalidates_the_lists_of_queries() {
-    async fn count(namespace: &str) -> usize {
-        let rows = (0..load().unwrap()).map(Clerk).collect();
-        let list = DbCache::new(cache(), namespace).for_collection::<Clerk>();
-        list.load_all(|| async { Ok::<_, &str>(rows) }).await.unwrap().len()
-    }
-
     on_both(async |shared| {
         let service = shared.process();
         assert_eq!(on(&service, count("shop")).await, 1);
@@ -87,5 +88,34 @@ fn a_worker_without_the_type_of_a_row_invalidates_the_lists_of_queries() {
         crate::releases::run_as(&shared, 1, 1, Some("hire"), true);
         service.catch_up().await.unwrap();
         assert_eq!([on(&service, count("shop")).await, shared.run(count("shop")).await], [2, 2]);
+    });
+}
+
+/// The lengths of the lists of a function and of a query.
+async fn lengths() -> [usize; 2] {
+    [clerks().await.len(), count("shop").await]
+}
+
+#[test]
+fn a_whole_tag_in_a_placeholder_invalidates_lists_from_a_worker_without_the_type() {
+    on_both(async |shared| {
+        assert_eq!(shared.run(lengths()).await, [1, 1]);
+        shared.set(2);
+        crate::releases::run_as(&shared, 1, 1, Some("hire_by_tag"), true);
+        assert_eq!(shared.run(lengths()).await, [2, 2]);
+    });
+}
+
+#[test]
+fn a_whole_tag_in_a_placeholder_invalidates_lists_from_a_writer_with_the_type() {
+    #[invalidates(tags = ["{tag}"])]
+    async fn hire(tag: &str) {}
+
+    on_both(async |shared| {
+        let service = shared.process();
+        assert_eq!(on(&service, lengths()).await, [1, 1]);
+        shared.set(2);
+        on(&service, hire("clerk:1")).await;
+        assert_eq!([shared.run(lengths()).await, on(&service, lengths()).await], [[2, 2]; 2]);
     });
 }

@@ -29,7 +29,7 @@ use xxhash_rust::xxh3::{xxh3_64, xxh3_128};
 
 use crate::engine::{pause_tag, paused_by};
 use crate::invalidation::CacheInvalidation;
-use crate::key::tag::{Reserved, entities, implied, in_db, starts};
+use crate::key::tag::{Reserved, entities, forms, implied, in_db, starts};
 use crate::key::{escape_into, in_all_versions, secret, stored, type_arguments, version_of, without_version};
 use crate::lease::{Marker, NearCopies};
 
@@ -439,11 +439,14 @@ impl Names {
 /// all.
 fn reached_by(tag: &str) -> Vec<Cow<'_, str>> {
     let Some(start) = Reserved::Start.strip(tag) else {
-        return for_programs_with_type(tag)
-            .into_iter()
-            .map(Cow::Owned)
-            .chain(implied::with_forms(tag))
-            .collect();
+        // Only the plain form shows the entity if a placeholder holds the whole tag, as in `user%3A7`.
+        let mut of_lists = Vec::new();
+        for list in forms::all(tag).flat_map(|form| for_programs_with_type(&form)) {
+            if !of_lists.contains(&list) {
+                of_lists.push(list);
+            }
+        }
+        return of_lists.into_iter().map(Cow::Owned).chain(implied::with_forms(tag)).collect();
     };
     let Some(common) = starts::common_to(start) else { return vec![Reserved::Start.text().into()] };
     starts::implied_by(start).map(Cow::Borrowed).chain([common.as_str().to_owned().into()]).collect()

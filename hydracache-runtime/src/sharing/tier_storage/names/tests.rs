@@ -43,7 +43,7 @@ fn an_invalidation_of_a_tag_changes_its_epoch_first() {
 #[test]
 fn a_writer_without_the_type_of_a_row_changes_the_marker_of_any_row() {
     let names = Names::new("cache");
-    for (tag, entity) in [("user:7", "user"), ("shop%3Aorder:7:8", "shop:order")] {
+    for (tag, entity) in [("user:7", "user"), ("user%3A7", "user"), ("shop%3Aorder:7:8", "shop:order")] {
         let any_row = entities::Entity::new(entity).any_row;
         let changed = names.of_invalidation(&CacheInvalidation::Tag(tag.into()));
         assert!(changed.starts_with(&names.epoch_and_tag(any_row.as_str())), "{changed:?}");

@@ -53,6 +53,9 @@ fn quota() -> u64 {
 #[invalidates(tags = ["clerk:{id}"])]
 fn hire(id: u64) {}
 
+#[invalidates(tags = ["{tag}"])]
+fn hire_by_tag(tag: &str) {}
+
 /// Most tests are about what a release may take from another one.
 pub(crate) fn cache() -> LocalBuilder {
     HydraCache::local().keep_across_builds(std::env::var_os("SHOP_DEFAULTS").is_none())
@@ -81,6 +84,7 @@ pub(crate) fn run() {
         Ok("invalidate_with_tax") => return with_tax::invalidate().fire(),
         Ok("expire_quota") => return quota::expire().fire(),
         Ok("hire") => return hire(source),
+        Ok("hire_by_tag") => return hire_by_tag(&format!("clerk:{source}")),
         Ok("receipt") => return print!("{}", receipt(source)),
         Ok("write") => return stock::invalidate(1).fire(),
         Ok(tasks) => return crate::tasks::run(tasks, source),
