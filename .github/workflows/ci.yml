@@ -90,3 +90,6 @@ jobs:
           repo-token: ${{ secrets.GITHUB_TOKEN }}
       - run: cargo check --locked --all-features --workspace --lib --exclude hydracache-examples --exclude hydracache-system-tests
       - run: cargo test --locked --package hydracache-platforms
+      # A library must link, and must not have the build id of the program that loads it.
+      - run: cargo build --locked --package hydracache-platforms --examples
+      - run: python tests/platforms/plugin/host.py target/debug/examples

@@ -14,12 +14,14 @@ pub(crate) fn id() -> Option<u64> {
     *ID
 }
 
-#[cfg(any(windows, all(unix, target_pointer_width = "64")))]
+/// In a static program, `buildid` finds nothing and logs an error.
+#[cfg(all(unix, not(target_vendor = "apple"), target_pointer_width = "64"))]
 fn id_of_linker() -> Option<&'static [u8]> {
-    buildid::build_id()
+    if cfg!(target_feature = "crt-static") { None } else { buildid::build_id() }
 }
 
-#[cfg(not(any(windows, all(unix, target_pointer_width = "64"))))]
+/// On Windows, `buildid` gives a library the id of its host. On Apple's systems, a library cannot link it.
+#[cfg(not(all(unix, not(target_vendor = "apple"), target_pointer_width = "64")))]
 fn id_of_linker() -> Option<&'static [u8]> {
     None
 }
@@ -63,12 +65,12 @@ fn mapped_file(maps: &str, address: usize) -> Option<&str> {
     })
 }
 
-#[cfg(windows)]
+#[cfg(any(target_os = "macos", windows))]
 fn own_file() -> Option<File> {
     File::open(process_path::get_dylib_path()?).ok()
 }
 
-#[cfg(not(any(target_os = "linux", target_os = "android", windows)))]
+#[cfg(not(any(target_os = "linux", target_os = "android", target_os = "macos", windows)))]
 fn own_file() -> Option<File> {
     None
 }

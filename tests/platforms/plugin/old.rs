@@ -1,0 +1,5 @@
+//! The old release of a plugin, which `host.py` loads.
+
+mod price;
+
+const TAX_PERCENT: u32 = 16;
