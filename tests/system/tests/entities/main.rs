@@ -2,6 +2,7 @@
 #![allow(clippy::unwrap_used, reason = "a test may unwrap")]
 
 mod advice;
+mod all_rows;
 mod any_row;
 mod composite_ids;
 mod errors;
@@ -10,6 +11,7 @@ mod inside;
 mod large;
 mod late_waiters;
 mod lookups;
+mod map_keys;
 mod named_types;
 mod nested;
 mod not_found;
