@@ -5,7 +5,7 @@
 
 use hydracache_runtime::db_support::{is_collection, members_tag, tags_of_id};
 pub(crate) use hydracache_runtime::db_support::{list_tag, lists_of_row, other_collections};
-use hydracache_runtime::{CacheEntity, KeySegment, Tag};
+use hydracache_runtime::{CacheEntity, CacheKeyBuilder, KeySegment, Tag};
 
 /// A longer tag may leave no room for the prefix of its [`members_tag`].
 const LONGEST_COLLECTION: usize = 1024;
@@ -53,6 +53,12 @@ impl Written {
         let members = self.tags.iter().map(Tag::as_str).filter(|tag| may_be_collection(tag)).map(members_tag);
         self.tags.iter().cloned().chain(self.collection.as_deref().map(Tag::from)).chain(members)
     }
+}
+
+/// The name under which SeaORM caches the rows of a table: that of the table without its schema, escaped.
+pub(crate) fn entity_of_table(table: &str) -> String {
+    let table = table.rsplit('.').next().unwrap_or(table);
+    CacheKeyBuilder::new().segment(table).build_string()
 }
 
 /// A tag without an id counts in any case, because this program need not have the entity.

@@ -74,6 +74,7 @@ fn of_struct(fields: &Fields, facade: &Facade) -> (TokenStream, TokenStream) {
             let segment = segment(facade, ty.span());
             quote! {
                 const IS_PLAIN: bool = <#ty as #segment>::IS_PLAIN;
+                const IS_OPTION: bool = <#ty as #segment>::IS_OPTION;
                 const MAY_BEGIN_WITH_MARK: bool = <#ty as #segment>::MAY_BEGIN_WITH_MARK;
                 const PARTS: usize = <#ty as #segment>::PARTS;
             }

@@ -87,8 +87,8 @@ fn a_password_without_its_colon_gets_a_hint_that_does_not_show_it() {
     let Some(server) = Server::start() else { return };
     server.set("requirepass", "secret");
     let url = |login: &str| server.url().replace("//", &format!("//{login}"));
-    for query in ["", "?protocol=resp2"] {
-        let error = problem(RedisTier::connect(url("secret@") + query));
+    for rest in ["", "?protocol=resp2", "/1", "/1?protocol=resp2"] {
+        let error = problem(RedisTier::connect(url("secret@") + rest));
         assert!(error.contains("`redis://:password@host`") && !error.contains("secret"), "{error}");
     }
     assert!(!problem(RedisTier::connect(url(":wrong@"))).contains("`redis://:password@host`"));

@@ -1,4 +1,4 @@
-//! Reports a table whose writes flush the caches again and again.
+//! Reports a table whose writes flush the caches, or invalidate all its rows, again and again.
 
 use std::collections::{HashMap, HashSet};
 use std::sync::{Mutex, PoisonError};
@@ -27,16 +27,21 @@ struct Window {
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
-struct Flush {
-    table: String,
-    cause: Cause,
+pub(super) struct Flush {
+    pub(super) table: String,
+    pub(super) cause: Cause,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
-enum Cause {
+pub(super) enum Cause {
     Truncate,
     RowLimit,
+    /// A date that each library writes in its own way. Older triggers also report `IdText` as this.
     IdType,
+    /// The text of the Rust id or tenant is unknown. Only this cause spares the values of other tables.
+    IdText {
+        has_tenant: bool,
+    },
     ColumnType {
         function: String,
     },
@@ -93,7 +98,7 @@ impl TableFlushes {
 
 impl Flush {
     /// The trigger function writes the cause, its own name and the table to `origin`.
-    fn of(record: &OutboxRecord) -> Self {
+    pub(super) fn of(record: &OutboxRecord) -> Self {
         let parts: Vec<_> = record.origin.as_deref().unwrap_or_default().splitn(3, ' ').collect();
         let [cause, function, table] = parts[..] else {
             return Self { table: record.name.clone(), cause: Cause::Unknown };
@@ -103,6 +108,8 @@ impl Flush {
             "truncate" => Cause::Truncate,
             "row_limit" => Cause::RowLimit,
             "id_type" => Cause::IdType,
+            "id_text" => Cause::IdText { has_tenant: false },
+            "id_text_tenant" => Cause::IdText { has_tenant: true },
             "column_type" => Cause::ColumnType { function },
             sqlstate => Cause::Error { function, sqlstate: sqlstate.to_owned() },
         };
@@ -111,11 +118,12 @@ impl Flush {
 
     fn finding(&self) -> Finding {
         let Self { table, cause } = self;
+        let effect = match cause {
+            Cause::IdText { .. } => format!("invalidated the whole table {TOO_MANY} times"),
+            _ => format!("caused {TOO_MANY} flushes"),
+        };
         Finding::new(
-            format_args!(
-                "the triggers of `{table}` have caused {TOO_MANY} flushes within an hour, {}",
-                cause.text()
-            ),
+            format_args!("the triggers of `{table}` have {effect} within an hour, {}", cause.text()),
             format_args!("{}", cause.fix()),
         )
     }
@@ -126,7 +134,7 @@ impl Cause {
         match self {
             Self::Truncate => "because of `truncate`".to_owned(),
             Self::RowLimit => "because statements exceeded the `row_limit`".to_owned(),
-            Self::IdType => {
+            Self::IdType | Self::IdText { .. } => {
                 "because they cannot know how Rust writes its id or its tenant, such as an enum".to_owned()
             }
             Self::ColumnType { .. } => "because a column in a tag now has an unsupported type".to_owned(),
@@ -141,9 +149,11 @@ impl Cause {
             Self::RowLimit => {
                 "change fewer rows per statement, raise `row_limit`, or move unrelated functions to another cache".to_owned()
             }
-            Self::IdType => "let the `KeySegment` of that type write what the database stores, with \
-                             `const IS_PLAIN: bool = true`, and install the triggers again; a manual `CacheEntity` \
-                             also needs `IS_TENANT_PLAIN`; keep dates between the years 1 and 9999"
+            Self::IdType => "keep dates between the years 1 and 9999; for other types, install the triggers again".to_owned(),
+            Self::IdText { .. } => "let the `KeySegment` of that type write what the database stores, with \
+                                    `const IS_PLAIN: bool = true`, and install the triggers again; a manual \
+                                    `CacheEntity` also needs `IS_TENANT_PLAIN`; for a tuple, a float, a time, an \
+                                    interval or an array, install them from an entity with `id = String`"
                 .to_owned(),
             Self::ColumnType { function } | Self::Error { function, .. } => format!(
                 "if a column was renamed, dropped or changed, run `drop function {function} cascade`, and install \

@@ -11,9 +11,10 @@ use hydracache_runtime::{CacheInvalidation, CacheResult, HydraCache, Tag, WriteR
 use super::origin::is_already_applied;
 use super::reader::Row;
 use super::reported_tag::case_variants_by_segment;
+use super::table_flushes::{Cause, Flush};
 use super::{OutboxKind, OutboxRecord};
 use crate::cache::DbCache;
-use crate::entity_tags::Written;
+use crate::entity_tags::{Written, entity_of_table};
 
 /// What has become of a row.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -150,30 +151,19 @@ impl Targets {
             let caches = if named.is_empty() { self.caches.iter().collect() } else { named };
             return caches.into_iter().map(|cache| (cache.clone(), invalidation.clone())).collect();
         }
-        // No single tag invalidates everything from one table.
-        let is_table = record.kind == OutboxKind::Table;
-        let (row, of_tag) = (written(record), |tag: Tag| CacheInvalidation::Tag(tag.to_string()));
-        // A tag of `with_tag` may be one such as `user:*`. Its start belongs to no namespace.
-        let start = start_of_wildcard(&record.name).filter(|_| record.collection.is_none());
+        let changed = Changed::of(record);
         let of_namespace = |db: &DbCache| {
             let cache = db.cache().clone();
-            let invalidations: Vec<_> = if is_table {
-                db.namespace_invalidations()
-            } else {
-                db.tags_of(&row).chain(start.clone()).map(of_tag).collect()
+            let invalidations = match &changed {
+                Some(changed) => changed.invalidations(|row| db.tags_of(row).collect()),
+                None => db.namespace_invalidations(),
             };
             invalidations.into_iter().map(move |invalidation| (cache.clone(), invalidation))
         };
         let of_functions = |cache: &HydraCache| {
-            let invalidations: Vec<_> = if is_table {
-                vec![CacheInvalidation::Flush]
-            } else {
-                row.in_namespace()
-                    .map(|tag| in_any_namespace(tag.as_str()))
-                    .chain(row.of_functions())
-                    .chain(start.clone())
-                    .map(of_tag)
-                    .collect()
+            let invalidations = match &changed {
+                Some(changed) => changed.invalidations(tags_in_whole_cache),
+                None => vec![CacheInvalidation::Flush],
             };
             let cache = cache.clone();
             invalidations.into_iter().map(move |invalidation| (cache.clone(), invalidation))
@@ -243,20 +233,72 @@ impl Targets {
     }
 }
 
+/// What a trigger reports as changed.
+#[derive(Default)]
+struct Changed {
+    rows: Vec<Written>,
+    /// Each stands for all tags with one start, and belongs to no namespace.
+    starts: Vec<Tag>,
+}
+
+impl Changed {
+    /// `None` if anything may have changed, as after `truncate`.
+    fn of(record: &OutboxRecord) -> Option<Self> {
+        let collection = record.collection.as_deref();
+        if record.kind != OutboxKind::Table {
+            // A tag of `with_tag` may be one such as `user:*`.
+            let start = start_of_wildcard(&record.name).filter(|_| collection.is_none());
+            return Some(Self {
+                rows: vec![written(&record.name, collection)],
+                starts: start.into_iter().collect(),
+            });
+        }
+        let Flush { table, cause: Cause::IdText { has_tenant } } = Flush::of(record) else { return None };
+        // These are the names under which the trigger would have reported a known id.
+        let mut changed = Self::default();
+        changed.add_any_row(&record.name, collection);
+        let by_table = entity_of_table(&table);
+        if collection != Some(by_table.as_str()) {
+            changed.add_any_row(&by_table, Some(&by_table));
+        }
+        if has_tenant {
+            changed.starts.extend(start_of_wildcard("tenant:*"));
+        }
+        Some(changed)
+    }
+
+    fn add_any_row(&mut self, entity: &str, collection: Option<&str>) {
+        self.rows.push(written(&format!("{entity}:*"), collection));
+        for name in std::iter::once(entity).chain(collection) {
+            self.starts.extend(start_of_wildcard(&format!("{name}:*")));
+        }
+    }
+
+    fn invalidations(&self, tags_of: impl Fn(&Written) -> Vec<Tag>) -> Vec<CacheInvalidation> {
+        let tags = self.rows.iter().flat_map(tags_of).chain(self.starts.iter().cloned());
+        tags.map(|tag| CacheInvalidation::Tag(tag.to_string())).collect()
+    }
+}
+
+/// The tags of a row in the queries of all namespaces, and in annotated functions.
+fn tags_in_whole_cache(row: &Written) -> Vec<Tag> {
+    row.in_namespace().map(|tag| in_any_namespace(tag.as_str())).chain(row.of_functions()).collect()
+}
+
 /// The row that a trigger reports. PostgreSQL folds case by its own locale, so case variants are derived
 /// here.
 ///
 /// SeaORM names an entity after its table, which usually has the name of the collection: `users:42` and
 /// `user:42` are the same row.
-fn written(record: &OutboxRecord) -> Written {
-    let id = record.name.split_once(':').map(|(_, id)| id);
-    let by_table = record.collection.as_ref().zip(id).map(|(collection, id)| format!("{collection}:{id}"));
-    let names = std::iter::once(record.name.clone()).chain(by_table);
+fn written(name: &str, collection: Option<&str>) -> Written {
+    let id = name.split_once(':').map(|(_, id)| id);
+    let by_table = collection.zip(id).map(|(collection, id)| format!("{collection}:{id}"));
+    let names = std::iter::once(name.to_owned()).chain(by_table);
     let mut tags: Vec<_> = names.flat_map(|name| Tag::from(name).with_case_variants()).collect();
-    if record.collection.is_none() {
-        add_meanings_of_tag(&mut tags, &record.name);
+    if collection.is_none() {
+        add_meanings_of_tag(&mut tags, name);
     }
-    Written { tags, collection: record.collection.clone() }
+    Written { tags, collection: collection.map(str::to_owned) }
 }
 
 /// A row without a collection may be a tag of `with_tag`. It invalidates what that tag does in an attribute:

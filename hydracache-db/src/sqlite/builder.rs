@@ -29,7 +29,7 @@ impl SqliteFeed {
 
 impl SqliteFeedBuilder {
     /// Watches the table of an entity. The id of the entity must be the table's `integer primary key`.
-    /// Unless its type is [plain](KeySegment::IS_PLAIN), each change invalidates the whole namespace.
+    /// Unless its type is [plain](KeySegment::IS_PLAIN), each change invalidates all rows of the entity.
     ///
     /// # Errors
     ///

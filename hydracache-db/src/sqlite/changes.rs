@@ -24,13 +24,14 @@ pub(super) struct WatchedTable {
 pub(super) type Changes = BTreeSet<(usize, i64)>;
 
 /// Invalidates the changed rows. No changes at all means that SQLite did not report them, so everything is
-/// invalidated. So is a changed table whose tags are unknown.
+/// invalidated. A changed table whose tags are unknown has all its rows invalidated.
 pub(super) fn invalidate(tables: &[WatchedTable], changes: &Changes) {
     for (index, table) in tables.iter().enumerate() {
-        let has_unknown_rows = !table.is_id_plain && changes.iter().any(|(changed, _)| *changed == index);
-        if changes.is_empty() || has_unknown_rows {
+        if changes.is_empty() {
             table.db.clear().fire();
             functions_with_tags().for_each(|function| request(table.db.cache(), &function).fire());
+        } else if !table.is_id_plain && changes.iter().any(|(changed, _)| *changed == index) {
+            table.db.invalidate_tag(format!("{}:*", table.entity)).fire();
         }
     }
     for (table, row) in changes {

@@ -117,6 +117,9 @@ async fn a_row_whose_id_is_a_rust_enum_is_loaded_again() {
         let query = sqlx::query_scalar("select price from plans where id = 1");
         let price = plans.entity::<i64>("plan", Level::Free).sqlx_one(&mut connection, query).await;
         assert_eq!(price.unwrap(), expected);
+        let unrelated =
+            plans.cached::<i64>().key("other").load(move || async move { Ok::<_, std::io::Error>(expected) });
+        assert_eq!(unrelated.await.unwrap(), 1, "it keeps its hit");
     }
 }
 

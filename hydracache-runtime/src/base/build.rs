@@ -65,12 +65,35 @@ fn mapped_file(maps: &str, address: usize) -> Option<&str> {
     })
 }
 
-#[cfg(any(target_os = "macos", windows))]
+#[cfg(target_vendor = "apple")]
+#[allow(unsafe_code, reason = "`process_path`, which wraps this call, does not compile for iOS")]
+fn own_file() -> Option<File> {
+    use std::ffi::{CStr, OsStr};
+    use std::os::unix::ffi::OsStrExt as _;
+
+    let mut info = std::mem::MaybeUninit::<libc::Dl_info>::uninit();
+    // SAFETY: `dladdr` only looks the address up, and `info` is a local of the expected type. If the result is
+    // not 0, it has initialised `info`. Only then is it read. A `dli_fname` that is not null is a C string that
+    // the loader keeps while the file is loaded, and it is loaded while this function of it runs.
+    let path = unsafe {
+        if libc::dladdr((own_file as *const ()).cast(), info.as_mut_ptr()) == 0 {
+            return None;
+        }
+        let name = info.assume_init().dli_fname;
+        if name.is_null() {
+            return None;
+        }
+        CStr::from_ptr(name)
+    };
+    File::open(OsStr::from_bytes(path.to_bytes())).ok()
+}
+
+#[cfg(windows)]
 fn own_file() -> Option<File> {
     File::open(process_path::get_dylib_path()?).ok()
 }
 
-#[cfg(not(any(target_os = "linux", target_os = "android", target_os = "macos", windows)))]
+#[cfg(not(any(target_os = "linux", target_os = "android", target_vendor = "apple", windows)))]
 fn own_file() -> Option<File> {
     None
 }

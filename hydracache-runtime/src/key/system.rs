@@ -12,6 +12,7 @@ use super::{KeySegment, SegmentWriter};
 macro_rules! texts {
     ($($($t:ty),* => |$value:ident| $bytes:expr;)*) => {$($(
         impl KeySegment for $t {
+            const IS_PLAIN: bool = true;
             const MAY_BEGIN_WITH_MARK: bool = false;
 
             fn write_segment(&self, out: &mut SegmentWriter<'_>) {

@@ -120,7 +120,9 @@ impl RedisServer {
 fn with_advice_on_login(login: &ConnectionInfo, problem: String) -> String {
     let login = login.redis_settings();
     let has_only_user = login.username().is_some() && login.password().is_none();
-    if has_only_user && problem.contains("NOAUTH") {
+    // The client drops the code from a failure of `SELECT`.
+    let lacks_login = problem.contains("NOAUTH") || problem.contains("Authentication required");
+    if has_only_user && lacks_login {
         format!(
             "{problem} (the URL has a user but no password; a password follows a colon, as in `redis://:password@host`)"
         )

@@ -4,6 +4,8 @@
 //! driver decodes it into. Unlike the usual text, these spellings do not depend on the writer's session.
 
 use std::any::type_name;
+use std::borrow::Cow;
+use std::sync::Arc;
 
 use hydracache_runtime::{CacheEntity, KeySegment};
 
@@ -22,7 +24,10 @@ const TEXT_OR_INTEGER: &str = "id_type = any ('{int2, int4, int8, text, varchar,
 pub(super) enum RustType {
     /// An integer, `bool` or `Uuid`. It has the text of each column that it can be decoded from.
     Primitive,
-    /// It is written as what the database stores, see [`KeySegment::IS_PLAIN`].
+    /// A string, so it contains the database's text.
+    Text,
+    /// It is written as the integer, text or label that the database stores, see [`KeySegment::IS_PLAIN`].
+    /// That says nothing of other columns: a newtype of `i32` may be stored as an interval.
     Plain,
     Other,
 }
@@ -31,8 +36,19 @@ impl RustType {
     /// Goes by the name, because an id need not be `'static`.
     pub(super) fn of_id<E: CacheEntity>() -> Self {
         let primitives = ["i8", "i16", "i32", "i64", "u8", "u16", "u32", "u64", "bool", "uuid::Uuid"];
-        if primitives.contains(&type_name::<E::Id>()) {
+        let texts = [
+            type_name::<str>(),
+            type_name::<&str>(),
+            type_name::<String>(),
+            type_name::<Box<str>>(),
+            type_name::<Arc<str>>(),
+            type_name::<Cow<'_, str>>(),
+        ];
+        let name = type_name::<E::Id>();
+        if primitives.contains(&name) {
             Self::Primitive
+        } else if texts.contains(&name) {
+            Self::Text
         } else if E::Id::IS_PLAIN {
             Self::Plain
         } else {
@@ -43,6 +59,31 @@ impl RustType {
     pub(super) fn of_tenant<E: CacheEntity>() -> Self {
         if E::IS_TENANT_PLAIN { Self::Plain } else { Self::Other }
     }
+
+    /// The statement that reports the whole table with `cause` if the text of this type cannot be known for a
+    /// column of the type `id_type`.
+    fn report_if_unknown(self, cause: &str) -> String {
+        // The stored value of an enum (`E`) need not be the name of its variant, and floats have several
+        // texts. The other categories are arrays, times and intervals.
+        let (may_hold_enum, categories) = match self {
+            Self::Primitive | Self::Text => return String::new(),
+            Self::Plain => ("false", "'A', 'D', 'T'"),
+            Self::Other => (TEXT_OR_INTEGER, "'E', 'A', 'D', 'T'"),
+        };
+        format!(
+            "            if {may_hold_enum} or id_type in ('float4'::regtype, 'float8'::regtype) then
+                ids := null;
+                cause := '{cause}';
+            elsif id_type <> all ({SPELLED_TYPES}) and not {} then
+                if (select typcategory in ({categories}) from pg_type where oid = id_type) then
+                    ids := null;
+                    cause := '{cause}';
+                end if;
+            end if;
+",
+            column_tag::has_same_text("id_type")
+        )
+    }
 }
 
 impl Triggers {
@@ -50,29 +91,18 @@ impl Triggers {
     /// colons. If a spelling cannot be known, it clears `ids`, which reports the whole table.
     ///
     /// Each write looks at the type, because a migration may change it without installing the triggers again.
-    pub(super) fn collect_spellings(&self, values: &str, column: &str, rust_type: RustType) -> String {
+    pub(super) fn collect_spellings(
+        &self,
+        values: &str,
+        column: &str,
+        rust_type: RustType,
+        cause: &str,
+    ) -> String {
         let value_in = |rows: &str| format!("{rows}.{}", identifier(column));
         let type_in = |rows| format!("(select {} from {rows} limit 1)", base_type(&value_in(rows)));
         let others = format!("other_{values}");
         let collect = self.collect(&others, [column], |rows| spellings(&value_in(rows)));
-        // The stored value of an enum need not be the name of its variant, and floats have several texts. The
-        // other categories are arrays, times and intervals.
-        let if_unknown = if rust_type == RustType::Other {
-            format!(
-                "            if {TEXT_OR_INTEGER} then
-                {others} := array[null];
-            elsif id_type <> all ({SPELLED_TYPES}) and not {} then
-                if id_type in ('float4'::regtype, 'float8'::regtype)
-                    or (select typcategory in ('E', 'A', 'D', 'T') from pg_type where oid = id_type) then
-                    {others} := array[null];
-                end if;
-            end if;
-",
-                column_tag::has_same_text("id_type")
-            )
-        } else {
-            String::new()
-        };
+        let if_unknown = rust_type.report_if_unknown(cause);
         format!(
             "        if cardinality({values}) between 1 and {limit} then
             if tg_op = 'DELETE' then id_type := {old_type}; else id_type := {new_type}; end if;

@@ -4,13 +4,15 @@ use std::borrow::Cow;
 use std::marker::PhantomData;
 use std::net::{IpAddr, Ipv6Addr};
 use std::num::NonZeroU32;
+use std::path::PathBuf;
+use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::{Duration, SystemTime};
 
 use hydracache::key::SegmentWriter;
 use hydracache::prelude::*;
 use hydracache_db::{CacheEntity, postgres};
 
-use crate::pg_change_feed::{Service, User, run};
+use crate::pg_change_feed::{Service, User, run, runtime_of};
 
 struct Thing<Id>(PhantomData<Id>);
 
@@ -187,7 +189,8 @@ async fn an_enum_invalidates_the_whole_table_unless_the_id_is_its_label() {
     assert!(!service.ends_everything("update things set visits = 1").await);
 
     let Some(service) = with_things::<Status>("status").await else { return };
-    service.problem_of_ten(insert, "`const IS_PLAIN: bool = true`").await;
+    let problem = service.problem_of_ten(insert, "`const IS_PLAIN: bool = true`").await;
+    assert!(problem.contains("`things` have invalidated the whole table 10 times"), "{problem}");
 
     let Some(service) = with_things::<String>("status").await else { return };
     assert_reported(&service, "'in_progress'", &[tag("in_progress")]).await;
@@ -205,8 +208,108 @@ async fn a_rust_enum_over_a_text_or_an_integer_invalidates_its_reads() {
             let tags = [tag(Status::InProgress)];
             assert_eq!(service.reached_in_queries(write, &tags).await, tags, "{column}: {write}");
         }
-        assert!(!service.ends_everything("delete from things").await, "no row has changed");
+        let reached = service.reached("delete from things", [tag(Status::InProgress)]).await;
+        assert!(reached.is_empty(), "no row has changed");
+        assert!(!service.ends_everything(&insert).await, "{column}");
     }
+}
+
+#[tokio::test]
+async fn an_unknown_id_invalidates_all_values_of_its_table_and_no_others() {
+    static LOADS: AtomicU32 = AtomicU32::new(0);
+
+    #[cached]
+    async fn unrelated() -> u32 {
+        LOADS.fetch_add(1, Ordering::Relaxed)
+    }
+
+    struct Job;
+
+    impl CacheEntity for Job {
+        type Id = Status;
+        const ENTITY: &'static str = "job";
+        const COLLECTION: Option<&'static str> = Some("jobs");
+        const TABLE: Option<&'static str> = Some("public.job_rows");
+        const ID_COLUMN: Option<&'static str> = Some("id");
+        const TENANT_COLUMN: Option<&'static str> = Some("tenant");
+        const IS_TENANT_PLAIN: bool = true;
+    }
+
+    let Some(Service { pool, users, feed }) = Service::start().await else { return };
+    drop(feed);
+    run(&pool, "create table job_rows (id text, tenant int)").await;
+    let runtime = runtime_of(users.cache().clone());
+    let feed = postgres::change_feed(pool.clone()).apply_to_cache(users.cache()).start().await.unwrap();
+    let service = Service { pool, users, feed };
+    let insert = "insert into job_rows values ('in_progress', 1)";
+    let rows = ["job:InProgress", "jobs:InProgress", "job_rows:InProgress"];
+    let tags: Vec<_> = rows.into_iter().chain(["tenant:1", "user:1"]).map(str::to_owned).collect();
+    let triggers = postgres::triggers::<Job>().unwrap();
+    for (triggers, reached) in [(triggers.clone(), &tags[..3]), (triggers.with_tenant().unwrap(), &tags[..4])]
+    {
+        triggers.install(&service.pool).await.unwrap();
+        assert_eq!(service.reached(insert, &tags).await, reached);
+        assert_eq!(service.reached_in_queries(insert, &tags).await, reached);
+    }
+    for collection in ["jobs", "job_rows"] {
+        let count = || {
+            let query = sqlx::query_scalar("select tenant from job_rows");
+            service.users.collection::<i32>(collection).sqlx_all(&service.pool, query)
+        };
+        let before = count().await.unwrap().len();
+        assert_eq!(service.reached(insert, [collection]).await, [collection]);
+        assert_eq!(count().await.unwrap().len(), before + 1);
+    }
+    let cached = runtime.scope(unrelated()).await;
+    service.write(insert).await;
+    assert_eq!(runtime.scope(unrelated()).await, cached);
+}
+
+#[tokio::test]
+async fn a_plain_newtype_over_another_kind_of_column_invalidates_the_whole_table() {
+    #[derive(KeySegment)]
+    struct Minutes(i32);
+
+    for (column, value) in [("interval", "5 minutes"), ("time", "00:05"), ("float8", "0.5"), ("int[]", "{5}")]
+    {
+        let insert = format!("insert into things values ('{value}')");
+        let tags = [tag(Minutes(5))];
+        let Some(service) = with_things::<Minutes>(column).await else { return };
+        assert_eq!(service.reached_in_queries(&insert, &tags).await, tags, "{column}");
+        let Some(service) = with_things::<String>(column).await else { return };
+        assert!(service.reached_in_queries(&insert, &tags).await.is_empty(), "{column}");
+    }
+}
+
+#[tokio::test]
+async fn a_tuple_keeps_its_hits_with_the_triggers_of_a_type_whose_id_is_a_string() {
+    let Some(service) = with_things::<(i64, i64)>("text").await else { return };
+    let insert = "insert into things values ('1:2')";
+    let tags = [tag((1, 2)), tag((1, 3))];
+    assert_eq!(service.reached_in_queries(insert, &tags).await, tags);
+    postgres::install_triggers::<Thing<String>>(&service.pool).await.unwrap();
+    assert_eq!(service.reached_in_queries(insert, &tags).await, tags[..1]);
+}
+
+#[test]
+fn some_of_a_plain_value_never_has_the_text_of_none() {
+    struct Region(Option<i64>);
+
+    impl KeySegment for Region {
+        const IS_PLAIN: bool = true;
+
+        fn write_segment(&self, out: &mut SegmentWriter<'_>) {
+            self.0.write_segment(out);
+        }
+    }
+
+    #[derive(KeySegment)]
+    struct Derived(Option<i64>);
+
+    let tags = [Some(Region(Some(1))), Some(Region(None)), None].map(tag);
+    assert_eq!(tags, ["thing:1", "thing:%+%-", "thing:%-"]);
+    // Stored keys have this text.
+    assert_eq!([tag(Some(Some(1))), tag(Some(&Some(1))), tag(Some(Derived(Some(1))))], ["thing:%+1"; 3]);
 }
 
 #[tokio::test]
@@ -256,6 +359,7 @@ async fn a_plain_value_invalidates_only_its_row_in_any_wrapper() {
     assert_only_row("text", Name { text: "1".into() }).await;
     assert_only_row("text", Cow::Borrowed("1")).await;
     assert_only_row("text", IgnoreCase("1")).await;
+    assert_only_row("text", PathBuf::from("1")).await;
 }
 
 #[tokio::test]
@@ -273,6 +377,12 @@ async fn an_enum_that_writes_what_is_stored_and_says_so_invalidates_only_its_row
     for column in ["text", "status"] {
         let Some(service) = with_things::<InProgress>(column).await else { return };
         let tags = [tag(InProgress), tag("other")];
+        assert_eq!(
+            service.reached_in_queries("insert into things values ('in_progress')", &tags).await,
+            tags[..1]
+        );
+        let Some(service) = with_things::<Option<InProgress>>(column).await else { return };
+        let tags = [tag(Some(InProgress)), tag("other")];
         assert_eq!(
             service.reached_in_queries("insert into things values ('in_progress')", &tags).await,
             tags[..1]
