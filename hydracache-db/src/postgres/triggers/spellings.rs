@@ -7,27 +7,35 @@ use std::any::type_name;
 use std::borrow::Cow;
 use std::sync::Arc;
 
+use hydracache_runtime::{CacheEntity, KeySegment};
+
 use super::text::identifier;
 use super::{Triggers, column_tag};
 
 /// The types that [`spellings`] knows.
 const SPELLED_TYPES: &str = "'{bytea, bpchar, inet, date, timestamp, timestamptz}'::regtype[]";
 
+/// The types of texts and integers, in which drivers store Rust enums. `citext` may be in any schema.
+const TEXT_OR_INTEGER: &str = "id_type = any ('{int2, int4, int8, text, varchar, bpchar}'::regtype[]) \
+                               or id_type = '\"char\"'::regtype or id_type::text like '%citext'";
+
 /// What is known of the Rust type that holds a column.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum RustType {
     /// An integer, `bool` or `Uuid`. It has the text of each column that it can be decoded from.
-    Plain,
-    /// A string, so it contains the database's text. A tenant counts as one, because its type is not known.
+    Primitive,
+    /// A string, so it contains the database's text.
     Text,
+    /// It is written as the integer, text or label that the database stores, see [`KeySegment::IS_PLAIN`].
+    /// That says nothing of other columns: a newtype of `i32` may be stored as an interval.
+    Plain,
     Other,
 }
 
 impl RustType {
-    /// Goes by the name, because an id need not be `'static`. `Other` is safe for any type.
-    pub(super) fn of<Id: ?Sized>() -> Self {
-        let name = type_name::<Id>();
-        let plain = ["i8", "i16", "i32", "i64", "u8", "u16", "u32", "u64", "bool", "uuid::Uuid"];
+    /// Goes by the name, because an id need not be `'static`.
+    pub(super) fn of_id<E: CacheEntity>() -> Self {
+        let primitives = ["i8", "i16", "i32", "i64", "u8", "u16", "u32", "u64", "bool", "uuid::Uuid"];
         let texts = [
             type_name::<str>(),
             type_name::<&str>(),
@@ -36,13 +44,45 @@ impl RustType {
             type_name::<Arc<str>>(),
             type_name::<Cow<'_, str>>(),
         ];
-        if plain.contains(&name) {
-            Self::Plain
+        let name = type_name::<E::Id>();
+        if primitives.contains(&name) {
+            Self::Primitive
         } else if texts.contains(&name) {
             Self::Text
+        } else if E::Id::IS_PLAIN {
+            Self::Plain
         } else {
             Self::Other
         }
+    }
+
+    pub(super) fn of_tenant<E: CacheEntity>() -> Self {
+        if E::IS_TENANT_PLAIN { Self::Plain } else { Self::Other }
+    }
+
+    /// The statement that reports the whole table with `cause` if the text of this type cannot be known for a
+    /// column of the type `id_type`.
+    fn report_if_unknown(self, cause: &str) -> String {
+        // The stored value of an enum (`E`) need not be the name of its variant, and floats have several
+        // texts. The other categories are arrays, times and intervals.
+        let (may_hold_enum, categories) = match self {
+            Self::Primitive | Self::Text => return String::new(),
+            Self::Plain => ("false", "'A', 'D', 'T'"),
+            Self::Other => (TEXT_OR_INTEGER, "'E', 'A', 'D', 'T'"),
+        };
+        format!(
+            "            if {may_hold_enum} or id_type in ('float4'::regtype, 'float8'::regtype) then
+                ids := null;
+                cause := '{cause}';
+            elsif id_type <> all ({SPELLED_TYPES}) and not {} then
+                if (select typcategory in ({categories}) from pg_type where oid = id_type) then
+                    ids := null;
+                    cause := '{cause}';
+                end if;
+            end if;
+",
+            column_tag::has_same_text("id_type")
+        )
     }
 }
 
@@ -51,26 +91,18 @@ impl Triggers {
     /// colons. If a spelling cannot be known, it clears `ids`, which reports the whole table.
     ///
     /// Each write looks at the type, because a migration may change it without installing the triggers again.
-    pub(super) fn collect_spellings(&self, values: &str, column: &str, rust_type: RustType) -> String {
+    pub(super) fn collect_spellings(
+        &self,
+        values: &str,
+        column: &str,
+        rust_type: RustType,
+        cause: &str,
+    ) -> String {
         let value_in = |rows: &str| format!("{rows}.{}", identifier(column));
         let type_in = |rows| format!("(select {} from {rows} limit 1)", base_type(&value_in(rows)));
         let others = format!("other_{values}");
         let collect = self.collect(&others, [column], |rows| spellings(&value_in(rows)));
-        // The label of an enum need not be the name of its variant, and floats have several texts. The other
-        // categories are arrays, times and intervals.
-        let if_unknown = if rust_type == RustType::Other {
-            format!(
-                "            elsif not {} then
-                if id_type in ('float4'::regtype, 'float8'::regtype)
-                    or (select typcategory in ('E', 'A', 'D', 'T') from pg_type where oid = id_type) then
-                    {others} := array[null];
-                end if;
-",
-                column_tag::has_same_text("id_type")
-            )
-        } else {
-            String::new()
-        };
+        let if_unknown = rust_type.report_if_unknown(cause);
         format!(
             "        if cardinality({values}) between 1 and {limit} then
             if tg_op = 'DELETE' then id_type := {old_type}; else id_type := {new_type}; end if;
@@ -78,8 +110,8 @@ impl Triggers {
 {collect}                {others} := array(
                     select unnest(of_row::text[]) from unnest({others}) of_row
                     except select replace(one, '%', '%25') from unnest({values}) one where one is not null);
-{if_unknown}            end if;
-            if array_position({others}, null) is not null then
+            end if;
+{if_unknown}            if array_position({others}, null) is not null then
                 ids := null;
                 cause := 'id_type';
             end if;
