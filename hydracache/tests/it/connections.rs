@@ -231,7 +231,9 @@ async fn a_shared_connection_is_asked_for_autocommit() {
 #[hydracache::test]
 async fn a_write_of_all_tags_with_a_prefix_in_a_transaction_is_covered_by_the_same_write_around_it() {
     #[invalidates(tags = ["stock:*"])]
-    fn empty_shelves(_conn: &mut Conn) {}
+    fn empty_shelves(conn: &mut Conn) {
+        conn.row = 0;
+    }
 
     #[invalidates(tags = ["stock:*"])]
     fn close_shop() {

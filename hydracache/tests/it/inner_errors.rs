@@ -164,8 +164,14 @@ type Fetched<T> = Result<T, Opaque>;
 /// Requires that a function with this return type stores its second value, and not its first. That has an
 /// error in place of `$answer`.
 macro_rules! assert_seen {
-    ($(|$answer:ident| -> $type:ty $value:block)*) => {$({
+    ($(|$answer:ident| -> $type:ty { $value:expr })*) => {$({
         #[cached(skip(source))]
+        #[allow(
+            clippy::box_collection,
+            clippy::type_complexity,
+            clippy::unnecessary_box_returns,
+            reason = "the test is about these types"
+        )]
         fn call(source: &Source) -> $type {
             let $answer = source.request().map_err(|_| Default::default());
             $value
@@ -243,6 +249,7 @@ fn a_result_that_is_only_named_or_in_a_struct_is_stored() {
     type Rule = Arc<dyn Fn(u8) -> Answer + Send + Sync>;
 
     #[cached]
+    #[allow(clippy::type_complexity, reason = "the test is about this type")]
     fn rules() -> Vec<(Rule, fn() -> Answer, Result<u8, Opaque>)> {
         vec![(Arc::new(Ok), || Ok(1), Ok(1))]
     }

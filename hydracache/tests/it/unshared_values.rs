@@ -115,6 +115,7 @@ fn a_value_that_comes_back_equal_is_shared_whatever_the_order_of_its_sets() {
 #[test]
 fn debug_shows_a_loss_that_partial_eq_ignores() {
     #[cached(tier_only)]
+    #[allow(clippy::unnecessary_wraps, reason = "the test is about this type")]
     fn in_list() -> Result<Vec<Option<ById<bool>>>, ()> {
         Ok(vec![None, Some(by_id(true))])
     }
@@ -130,6 +131,7 @@ fn debug_shows_a_loss_that_partial_eq_ignores() {
 #[tokio::test]
 async fn share_anyway_lifts_only_the_comparison_by_debug() {
     #[derive(Clone, Debug, Serialize, Deserialize)]
+    #[allow(dead_code, reason = "only `Debug` shows the hint")]
     struct WithHint(u8, #[serde(skip)] u8);
     impl PartialEq for WithHint {
         fn eq(&self, other: &Self) -> bool {

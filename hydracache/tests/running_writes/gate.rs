@@ -102,8 +102,9 @@ impl InTransaction for Connection {
     }
 }
 
-#[cached(skip(_connection, takes), tags = ["user:{id}"])]
-async fn on_connection(_connection: &mut Connection, id: u64, takes: u64) {
+#[cached(skip(connection, takes), tags = ["user:{id}"])]
+async fn on_connection(connection: &mut Connection, id: u64, takes: u64) {
+    assert!(!connection.is_in_transaction());
     sleep(takes).await;
 }
 

@@ -45,6 +45,7 @@ async fn a_key_counts_in_each_container() {
         menu()
     }
     #[cached]
+    #[allow(clippy::type_complexity, clippy::unnecessary_wraps, reason = "the test is about this type")]
     fn nested() -> Result<Arc<Vec<HashMap<(u8, Course), Dish>>>, String> {
         Ok(Arc::new(vec![[((0, Course(1)), Dish(7))].into()]))
     }
