@@ -7,8 +7,8 @@
 //! - `many_keys`: thousands of keys share a connection pool, beside moka and no cache.
 //! - `writes`: writes disturb the reads of a warm cache, beside moka and no cache.
 //!
-//! The first three share the `source`, the `forms` of a function, and the `callers`. `results` has the rows that
-//! `benches/results.md` shows.
+//! The first three share the `source`, the `forms` of a function, and the `callers`. `results` has the rows
+//! that `benches/results.md` shows.
 //!
 //! Without arguments the program prints those rows, and `--write` puts them into that page. Other arguments
 //! print the cells whose names contain all of them, such as `Hangs Adopted warm`, `recovery Probed` or

@@ -72,9 +72,9 @@ fn own_file() -> Option<File> {
     use std::os::unix::ffi::OsStrExt as _;
 
     let mut info = std::mem::MaybeUninit::<libc::Dl_info>::uninit();
-    // SAFETY: `dladdr` only looks the address up, and `info` is a local of the expected type. If the result is
-    // not 0, it has initialised `info`. Only then is it read. A `dli_fname` that is not null is a C string that
-    // the loader keeps while the file is loaded, and it is loaded while this function of it runs.
+    // SAFETY: `dladdr` only looks the address up, and `info` is a local of the expected type. If the result
+    // is not 0, it has initialised `info`. Only then is it read. A `dli_fname` that is not null is a C string
+    // that the loader keeps while the file is loaded, and it is loaded while this function of it runs.
     let path = unsafe {
         if libc::dladdr((own_file as *const ()).cast(), info.as_mut_ptr()) == 0 {
             return None;

@@ -75,8 +75,8 @@ fn a_hidden_key_that_is_far_slower_than_usual_runs_6_loads_at_once() {
     }
 }
 
-/// Reads 1,000 new users a second while all are hidden. Returns the 99th percentile of the time that the cache
-/// adds to a query.
+/// Reads 1,000 new users a second while all are hidden. Returns the 99th percentile of the time that the
+/// cache adds to a query.
 async fn added_wait(mut usual: impl FnMut() -> u64, factor: u64) -> u64 {
     for id in 0..300 {
         user(id, usual()).await;

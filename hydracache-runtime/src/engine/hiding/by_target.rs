@@ -6,7 +6,7 @@ use std::collections::hash_map::Entry;
 use smallvec::SmallVec;
 use smol_str::SmolStr;
 
-use super::open::Hider;
+use super::hider::Hider;
 use super::value::any_target_name;
 use crate::base::sync::Arc;
 use crate::dependency::Kind;

@@ -215,8 +215,8 @@ impl Engine {
     /// entries. Ignores a `:` at the end of the prefix. O(entries).
     ///
     /// A prefix without `:` is also invalidated as a namespace. That alone is not enough, because entries
-    /// stored under raw keys carry no namespace. Namespaces come after the search, or the sweeper could remove
-    /// their entries before they are counted.
+    /// stored under raw keys carry no namespace. Namespaces come after the search, or the sweeper could
+    /// remove their entries before they are counted.
     ///
     /// The flight table is updated before the store is searched. So a load that was stored before that is
     /// found in the store, and a load that returns later is not stored.

@@ -33,7 +33,8 @@ pub struct Searched {
 }
 
 impl Searched {
-    /// The answer of two searches of one value. A search whose pattern does not fit the type knows no `Result`.
+    /// The answer of two searches of one value. A search whose pattern does not fit the type knows no
+    /// `Result`.
     #[must_use]
     pub fn or(self, other: Self) -> Self {
         Self { has_error: self.has_error || other.has_error, results: self.results.max(other.results) }

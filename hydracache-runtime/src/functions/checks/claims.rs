@@ -1,6 +1,6 @@
 //! Tags in `only` that no write invalidates. No new row can then reach the function.
 
-use super::unwritten::Suspect;
+use super::suspect::Suspect;
 use crate::functions::descriptors::call_site::CallSite;
 use crate::functions::descriptors::declared_tag::DeclaredTag;
 use crate::functions::descriptors::tag_template::TagTemplate;

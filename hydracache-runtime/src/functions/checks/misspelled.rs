@@ -5,7 +5,7 @@ use std::ops::Range;
 
 use super::claims;
 use super::entity_checks::any_row;
-use super::unwritten::Suspect;
+use super::suspect::Suspect;
 use crate::functions::descriptors::call_site::CallSite;
 use crate::functions::descriptors::declared_tag::DeclaredTag;
 use crate::functions::descriptors::tag_template::{Overlap, TagTemplate};

@@ -12,6 +12,7 @@ mod claims;
 pub(super) mod entity_checks;
 mod misspelled;
 pub(crate) mod mistakes;
+mod suspect;
 pub(crate) mod tags;
 pub(crate) mod test_failure;
 pub(super) mod unwritten;

@@ -2,23 +2,9 @@
 //! so `install` refuses none of them.
 
 use super::entity_checks::report;
+use super::suspect::Suspect;
 use super::{claims, misspelled};
-use crate::functions::descriptors::call_site::CallSite;
-use crate::functions::descriptors::tag_template::TagTemplate;
-use crate::problem::{Finding, ProblemKind, Problems};
-
-/// A tag of a read that no annotated write has.
-pub(super) struct Suspect {
-    pub(super) site: &'static CallSite,
-    pub(super) tag: &'static str,
-    pub(super) finding: Finding,
-}
-
-impl Suspect {
-    fn is_invalidated_by(&self, template: &str) -> bool {
-        TagTemplate::new(template).on_write().meets(&TagTemplate::new(self.tag))
-    }
-}
+use crate::problem::{ProblemKind, Problems};
 
 /// Reports each such tag. `manual` are the tags of code without attributes.
 pub(super) fn check(problems: &Problems, manual: &[String]) {

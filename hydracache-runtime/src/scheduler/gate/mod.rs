@@ -2,7 +2,8 @@
 //!
 //! A write hides its targets while it runs, so their reads go to the source. If those fill the connection
 //! pool, the next write waits for a connection and hides for longer, and the service never recovers. So the
-//! loads that a write causes pass a gate. The other calls wait in front of it, where they can still get a hit.
+//! loads that a write causes pass a gate. The other calls wait in front of it, where they can still get a
+//! hit.
 //!
 //! `engine/hiding/disturbed.rs` says which calls a write *disturbs*, and `load/call/gated.rs` takes a call
 //! through these rules:
@@ -11,8 +12,8 @@
 //!    shares the next one. It would refuse the outcome of the earlier load anyway. It keeps waiting while its
 //!    key runs over four other loads.
 //! 2. **Its load passes the gate.** The gate has no limit until a load ends *late*: after twice the usual
-//!    time, and at least 20 ms. Each late end removes half a place, down to `max_extra_loads`, and each timely
-//!    end adds half a place. While calls wait, the other misses of the function queue too.
+//!    time, and at least 20 ms. Each late end removes half a place, down to `max_extra_loads`, and each
+//!    timely end adds half a place. While calls wait, the other misses of the function queue too.
 //! 3. **If no load ends for as long as makes one overdue, the gate gives up** until it is idle, because the
 //!    waiters may hold all connections.
 //! 4. **A waiting call is hidden only by the writes that began before it,** so it takes its hit when those

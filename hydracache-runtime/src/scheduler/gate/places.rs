@@ -81,8 +81,9 @@ impl Places {
         self.taken -= 1;
     }
 
-    /// Gives the free places to the oldest and the newest waiter in turn, and returns their wakers. The oldest
-    /// alone would all be about to time out, and the newest alone would starve a reader that a write waits for.
+    /// Gives the free places to the oldest and the newest waiter in turn, and returns their wakers. The
+    /// oldest alone would all be about to time out, and the newest alone would starve a reader that a write
+    /// waits for.
     pub(super) fn hand_out(&mut self) -> Vec<Waker> {
         let mut wakers = Vec::new();
         while self.has_free_place()

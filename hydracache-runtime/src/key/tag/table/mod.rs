@@ -40,7 +40,8 @@ struct Shard {
     in_use: usize,
     /// The hashes of names without a version, with the number of their latest invalidation.
     record: HashTable<(u64, u64)>,
-    /// The starts of which all names were invalidated, with the number of the latest time. The latest is last.
+    /// The starts of which all names were invalidated, with the number of the latest time. The latest is
+    /// last.
     starts: Vec<(Box<str>, u64)>,
     /// The version of a name that is in neither table.
     floor: u64,
