@@ -18,8 +18,8 @@ type Group = SmallVec<Hider, 1>;
 #[derive(Debug, Default)]
 pub(super) struct ByTarget {
     named: foldhash::HashMap<SmolStr, Group>,
-    /// The targets without a name, such as the start of a tag. Each call of an annotated write has the same
-    /// ones, so there are few.
+    /// The targets without a name, by their [widest form](widest_form). Each call of an annotated write has
+    /// the same ones, so there are few.
     unnamed: Vec<(Target, Group)>,
     /// The writes with many targets, which have their own index.
     large: Group,
@@ -34,7 +34,7 @@ impl ByTarget {
             } else if let Some(at) = self.position_of_unnamed(target) {
                 &mut self.unnamed[at].1
             } else {
-                &mut self.unnamed.push_mut((target.clone(), Group::new())).1
+                &mut self.unnamed.push_mut((widest_form(target), Group::new())).1
             };
             group.push(hider.clone());
         }
@@ -60,7 +60,8 @@ impl ByTarget {
     }
 
     fn position_of_unnamed(&self, target: &Target) -> Option<usize> {
-        self.unnamed.iter().position(|(known, _)| known == target)
+        let wanted = widest_form(target);
+        self.unnamed.iter().position(|(known, _)| *known == wanted)
     }
 
     /// Whether `test` holds for a group of windows that may reach this part of a value. `all` are the windows
@@ -78,6 +79,14 @@ impl ByTarget {
                 Some(name) => self.named.get(name).is_some_and(|group| test(group)),
                 None => test(all),
             })
+    }
+}
+
+/// Cuts a start to its first segment, so that the writes of `shop:{id}:*` share one group.
+fn widest_form(target: &Target) -> Target {
+    match target {
+        Target::Start(start) => Target::Start(start.split_inclusive(':').next().unwrap_or_default().into()),
+        other => other.clone(),
     }
 }
 
@@ -144,7 +153,9 @@ mod tests {
 
     #[test]
     fn a_tag_is_compared_with_none_of_300_unrelated_writes() {
-        let of_user = |id| hider([Target::Tag(format!("user:{id}").into()), Target::Start("team:".into())]);
+        let of_user = |id| {
+            hider([Target::Tag(format!("user:{id}").into()), Target::Start(format!("team:{id}:").into())])
+        };
         let open: Vec<_> = (0..300).map(of_user).collect();
         let mut index = ByTarget::default();
         for hider in &open {

@@ -8,9 +8,9 @@ use std::iter::successors;
 use std::sync::atomic::Ordering::Relaxed;
 
 use super::value::Value;
+use super::{ANY_CALL, MAX_BETWEEN};
 use crate::base::fault_injection::{PlantedBug, planted};
 use crate::engine::Claim;
-use crate::engine::hidden_calls::MAX_BETWEEN;
 
 /// Whether a running or an abandoned write reaches the key of a call, its tags, or its stored entry.
 #[inline]
@@ -24,7 +24,7 @@ pub(crate) fn meets_write(call: &Claim) -> bool {
 fn is_hidden(call: &Claim) -> bool {
     let Claim { engine, key, tags, .. } = call;
     let expected = Value { key: Some(key.as_key()), tags, inner: None };
-    engine.windows.find(expected, super::ANY_CALL).is_some()
+    engine.windows.find(expected, ANY_CALL).is_some()
         || engine.memory.peek(key.as_ref()).is_some_and(|entry| engine.is_hidden(key.as_ref(), &entry))
 }
 

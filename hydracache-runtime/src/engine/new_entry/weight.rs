@@ -6,7 +6,7 @@ use super::spec::EntrySpec;
 use crate::base::error::{Error, ErrorKind};
 use crate::base::sync::Arc;
 use crate::dependency::Dependencies;
-use crate::engine::{Engine, untracked_sync};
+use crate::engine::Engine;
 use crate::entry::content::Content;
 use crate::entry::{Reach, Unfinished};
 use crate::key::tag::EntryTags;
@@ -30,12 +30,12 @@ pub(crate) const MOST_ENTRIES_OF_VALUE: u32 = 1_000;
 const USUAL_NESTING: u8 = 8;
 
 /// The bytes of a value, if they can be known. The program has not asked for this call of `Serialize`. So a
-/// panic must not reach the caller, and cached calls in it are no dependencies of a loader.
+/// panic must not reach the caller.
 pub(in crate::engine) fn weigh_unnoticed(content: &dyn Content, reach: Reach) -> Option<usize> {
     if !content.has_weight() {
         return None;
     }
-    catch_unwind(AssertUnwindSafe(|| untracked_sync(|| content.weigh(reach)))).ok()?.ok()
+    catch_unwind(AssertUnwindSafe(|| content.weigh(reach))).ok()?.ok()
 }
 
 impl Engine {
