@@ -129,9 +129,10 @@ fn two_writes() {
 fn at_a_narrow_gate() {
     let world = World::with(Entrance::Typed, |cache| cache.max_extra_loads(1));
     let read = |world: &Arc<World>, key: &str, millis: u64| {
-        let load = || async {
-            let row = world.slow_read().await;
-            world.clock.advance(Duration::from_millis(millis));
+        let source = Arc::clone(world);
+        let load = move || async move {
+            let row = source.slow_read().await;
+            source.clock.advance(Duration::from_millis(millis));
             row
         };
         world.ask(|_| block_on(world.cache.get_or_insert_with(key, World::tags(), load)).ok());
