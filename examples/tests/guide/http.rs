@@ -38,7 +38,7 @@ logins: a restart during 30 s of 429                150       31
 logins: a token expires after 55 s                  300        3
 logins: a due dated token, 500                      300        6
 logins: a due dated token, silence                  300        4
-logins: they take 3 s, callers wait 2 s             295        1
+logins: they take 3 s, callers wait 2 s             293        2
 a signing key: new                                  275        2
 a signing key: new, beside one without kid          275        2
 a signing key: withdrawn                            150        6

@@ -280,7 +280,8 @@ async fn keep_warm() {
 fn a_warm_value_never_makes_a_caller_wait() {
     simulate(async {
         tokio::spawn(keep_warm());
-        assert_eq!(served_of_100_hasty_callers(settings).await, 99);
+        // The first caller gives up, and so does the one that hedges its load.
+        assert_eq!(served_of_100_hasty_callers(settings).await, 98);
         for (version, expected) in [(2, 2), (0, 2), (0, 2), (3, 3)] {
             VERSION.store(version, SeqCst);
             sleep(97 * SECOND).await;

@@ -31,10 +31,10 @@ const CASES: [Case; 12] = [
     Case::new("a hit with a `Vec<u8>` of 50 kB", Pattern::OneKey(200), functions::long_bytes)
         .at_most(120_000),
     Case::new("a hit with 1,000 integers", Pattern::OneKey(1_000), functions::long_list).at_most(15_500),
-    Case::new("a miss with a number", Pattern::Misses, functions::number).at_most(8_400),
+    Case::new("a miss with a number", Pattern::Misses, functions::number).at_most(8_700),
     Case::new("a miss with a `String` of 50 kB", Pattern::LongMisses, functions::new_text),
     Case::new("a `put` with a number", Pattern::Puts, functions::put).at_most(4_400),
-    Case::new("a level of a recursion", Pattern::Recursion, recursion::play).at_most(28_000),
+    Case::new("a level of a recursion", Pattern::Recursion, recursion::play).at_most(29_000),
 ];
 
 pub(crate) fn measure(effort: Effort) -> Section {

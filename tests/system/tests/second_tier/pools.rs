@@ -74,6 +74,7 @@ fn a_function_that_has_met_two_databases_neither_takes_nor_gives_values() {
         // The invalidations of other processes still arrive.
         assert_eq!(on(&process, name(&b, 3)).await, "b");
         shared.run(async { name::invalidate(3).await.unwrap() }).await;
+        process.default_cache().catch_up().await.unwrap();
         assert_eq!(on(&process, name(&b, 3)).await, "renamed");
     });
 }
