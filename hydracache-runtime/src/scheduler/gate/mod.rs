@@ -10,7 +10,7 @@
 //!
 //! 1. **A disturbed call gives up an earlier load** when that has run for a quarter of the usual time, and
 //!    shares the next one. It would refuse the outcome of the earlier load anyway. It keeps waiting while its
-//!    key runs over four other loads.
+//!    key runs over four other loads, or its function has `batch`.
 //! 2. **Its load passes the gate.** The gate has no limit until a load ends *late*: after twice the usual
 //!    time, and at least 20 ms. Each late end removes half a place, down to `max_extra_loads`, and each
 //!    timely end adds half a place. While calls wait, the other misses of the function queue too.

@@ -39,8 +39,8 @@ async fn create_user(id: u64) -> u64 {
     id
 }
 
-/// The others wait for the check of the first write. That is not stored, because the write may create the user
-/// that it has read. So they all load at once.
+/// The others wait for the check of the first write. That is not stored, because the write may create the
+/// user that it has read. So they all load at once.
 #[tokio::test(start_paused = true)]
 async fn writes_with_a_nested_check_run_side_by_side() {
     let took = duration(500, |number| async move { _ = create_user(100 + number).await }).await;
