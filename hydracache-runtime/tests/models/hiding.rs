@@ -138,7 +138,9 @@ fn at_a_narrow_gate() {
         world.ask(|_| block_on(world.cache.get_or_insert_with(key, World::tags(), load)).ok());
     };
     let keys = ["one", "two", "three"];
-    keys.iter().for_each(|key| read(&world, key, 1));
+    for key in keys {
+        read(&world, key, 1);
+    }
     let readers = keys.map(|key| world.spawn(move |world| (0..2).for_each(|_| read(world, key, 50))));
     join(readers.into_iter().chain([world.spawn(annotated), world.spawn(annotated)]));
 }
