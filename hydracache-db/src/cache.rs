@@ -230,7 +230,7 @@ impl DbCache {
     /// cache.
     #[track_caller]
     pub fn clear(&self) -> WriteReceipt {
-        let list = CommitList::announced();
+        let list = CommitList::without_transaction();
         let cleared = self.namespace_invalidations();
         for what in &cleared {
             list.add_exactly(self.cache(), what);
@@ -253,7 +253,7 @@ impl DbCache {
         what: impl FnOnce() -> Vec<CacheInvalidation>,
     ) -> WriteReceipt<T> {
         let Some(publish) = &self.0.publish else { return applied };
-        let list = CommitList::announced();
+        let list = CommitList::without_transaction();
         for one in what() {
             list.add_exactly(self.cache(), &one);
         }

@@ -157,6 +157,10 @@ impl CacheInvalidationBus for LogBus {
         Ok(())
     }
 
+    fn announces_writes(&self) -> bool {
+        true
+    }
+
     fn max_batch_bytes(&self) -> Option<usize> {
         Some(BATCH_BYTES)
     }

@@ -107,6 +107,7 @@ impl DbCache {
                 roll_back(connection, &invalidations, outer).await;
                 return Err(error.into());
             }
+            invalidations.list.announced().await;
             let pending = invalidations.into_pending_commit();
             let committed = C::TransactionManager::commit_transaction(connection).await;
             wait_for_other_processes(pending.finish(committed.map_err(DbError::from_commit))?).await;

@@ -93,6 +93,7 @@ impl DbCache {
             roll_back(connection, &invalidations, outer);
             return Err(error.into());
         }
+        invalidations.list.announced().wait_blocking();
         let pending = invalidations.into_pending_commit();
         let committed = C::TransactionManager::commit_transaction(connection);
         block_for_other_processes(pending.finish(committed.map_err(DbError::from_commit))?);

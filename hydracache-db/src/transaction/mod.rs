@@ -121,6 +121,7 @@ impl<X: DriverTransaction> DbTransaction<X> {
             }
             return Err(error);
         }
+        self.invalidations.list.announced().await;
         let Self { open, invalidations, transaction, fills, detached_commit, .. } = self;
         drop(open);
         let cache = invalidations.db().cache().clone();

@@ -82,6 +82,14 @@ pub(crate) fn read(literal: &Lit) -> syn::Result<Duration> {
     Err(syn::Error::new(literal.span(), message))
 }
 
+/// As [`read`], for an option to which zero means something.
+pub(crate) fn read_or_zero(literal: &Lit) -> syn::Result<Duration> {
+    match literal {
+        Lit::Str(text) if parse_or_zero(&text.value()) == Ok(Duration::ZERO) => Ok(Duration::ZERO),
+        _ => read(literal),
+    }
+}
+
 const EXAMPLES: &str = "`\"30s\"`, `\"5m\"`, `\"1h 30m\"` or `\"250ms\"`";
 
 /// The longest time that the clock of a cache can add to the present.
@@ -89,6 +97,15 @@ const LONGEST: Duration = Duration::from_nanos(u64::MAX / 2);
 
 /// Returns the duration, or an error message.
 fn parse(text: &str) -> Result<Duration, String> {
+    match parse_or_zero(text)? {
+        Duration::ZERO => {
+            Err(format!("a duration of zero is not allowed: write one such as {EXAMPLES}, or remove this"))
+        }
+        duration => Ok(duration),
+    }
+}
+
+fn parse_or_zero(text: &str) -> Result<Duration, String> {
     let invalid = || format!("`{text}` is not a duration: write one such as {EXAMPLES}");
     let mut total = Duration::ZERO;
     let mut rest = text.trim();
@@ -104,11 +121,6 @@ fn parse(text: &str) -> Result<Duration, String> {
         let part = part(number, unit)?;
         total = part.and_then(|part| total.checked_add(part)).ok_or_else(|| too_long(text))?;
         rest = after.trim_start();
-    }
-    if total.is_zero() {
-        return Err(format!(
-            "a duration of zero is not allowed: write one such as {EXAMPLES}, or remove this"
-        ));
     }
     if total > LONGEST {
         return Err(too_long(text));

@@ -7,10 +7,12 @@ use super::{Audit, AuditReport, Auditor, Mode, Suspect, open_writes};
 use crate::base::sync::{Arc, PlainMutex};
 use crate::dependency::Kind;
 use crate::engine::Scope;
+use crate::engine::all_engines;
 use crate::engine::{Engine, Initiator, Target, Write, Writes};
 use crate::entry::Entry;
 use crate::key::without_version;
 use crate::observe::observe;
+use crate::sharing::announcements::is_announced;
 use crate::sharing::has_follower;
 
 static AUDITED: PlainMutex<Vec<Weak<Engine>>> = PlainMutex::new(Vec::new());
@@ -69,10 +71,19 @@ pub(crate) fn is_explained(engine: &Engine, suspect: &Suspect) -> bool {
         || (!is_served(engine, suspect) && engine.now() < suspect.entry.fresh_until())
 }
 
-/// Whether a write is running that will invalidate the entry.
+/// Whether a write is running that will invalidate the entry, or has left such a target pending.
 pub(crate) fn has_open_write(engine: &Engine, key: &str, entry: &Entry) -> bool {
     let caches = open_writes::caches_that_reach(key, entry);
     caches.iter().filter_map(Weak::upgrade).any(|cache| concerns(&cache, engine, entry))
+        || is_awaiting_invalidation(engine, key, entry)
+}
+
+/// Whether a pending target, or one that another process has announced, reaches the entry.
+fn is_awaiting_invalidation(engine: &Engine, key: &str, entry: &Entry) -> bool {
+    let reaches = |cache: &Engine| cache.is_pending(key, entry) || is_announced(cache, key, entry);
+    let has_read_others = entry.dependencies().is_some_and(|all| all.others().next().is_some());
+    reaches(engine)
+        || (has_read_others && all_engines().any(|cache| concerns(&cache, engine, entry) && reaches(&cache)))
 }
 
 /// Whether the invalidations of `engine` can reach an entry of the cache `home`: both are the same cache, or
@@ -116,7 +127,9 @@ pub(crate) fn hears_of_others(engine: &Engine) -> bool {
 
 pub(super) fn judge_suspects(engine: &Engine) {
     if let Some(auditor) = auditor(engine) {
-        auditor.judge(engine.now(), |suspect| is_served(engine, suspect));
+        // The announcement of a write in another process may arrive after the check.
+        let is_announced = |suspect: &Suspect| is_announced(engine, suspect.key.as_str(), &suspect.entry);
+        auditor.judge(engine.now(), |suspect| is_served(engine, suspect) && !is_announced(suspect));
     }
 }
 

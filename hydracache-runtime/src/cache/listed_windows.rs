@@ -17,7 +17,7 @@ struct Group {
 #[derive(Default)]
 pub(super) struct ListedWindows {
     open: Vec<Group>,
-    /// What is hidden only once the commit is announced.
+    /// What is hidden only once the transaction may commit.
     waiting: Vec<(PendingInvalidation, &'static Location<'static>)>,
 }
 

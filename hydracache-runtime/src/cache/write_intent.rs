@@ -6,9 +6,11 @@ use crate::audit::open_intent;
 use crate::base::error::CacheResult;
 use crate::cache::HydraCache;
 use crate::cache::key_ops::KeyOps;
-use crate::engine::{InDoubtWrite, Intent};
+use crate::engine::{Announcement, InDoubtWrite, Intent, Reach};
 use crate::entry::options::CacheOptions;
 use crate::entry::value::ValueFormat;
+use crate::invalidation::CacheInvalidation;
+use crate::invalidation::announced::Announced;
 use crate::invalidation::receipt::WriteReceipt;
 
 /// A write to the source that is about to happen. Its result will be cached.
@@ -18,7 +20,8 @@ use crate::invalidation::receipt::WriteReceipt;
 /// afterwards. If another intent, write, load or invalidation of the key came in between, the cache cannot
 /// know which value is the latest. It then removes the key instead of storing the value.
 ///
-/// Other caches on the invalidation bus are told to remove the key in any case.
+/// Other caches on the invalidation bus are told to remove the key in any case. Await
+/// [`announced`](Self::announced) before the write, so that they also do if this process dies.
 ///
 /// Dropping the intent removes the key, because the write may have happened, and again after the
 /// [`abandoned_write_timeout`](crate::LocalBuilder::abandoned_write_timeout). Use [`cancel`](Self::cancel) if
@@ -41,12 +44,30 @@ use crate::invalidation::receipt::WriteReceipt;
 pub struct WriteIntent {
     cache: HydraCache,
     intent: Option<Intent>,
+    /// Closes when the intent is dropped, which is after the invalidation of its key.
+    announcement: Announcement,
 }
 
 impl WriteIntent {
     pub(crate) fn open(cache: &HydraCache, key: &str) -> CacheResult<Self> {
         let intent = open_intent(&cache.engine, cache.ops().owned_key(key)?);
-        Ok(Self { cache: cache.clone(), intent: Some(intent) })
+        let mut announcement = Announcement::default();
+        if cache.engine.announcer().is_some() {
+            announcement.add(
+                &cache.engine,
+                &CacheInvalidation::Key(intent.key.as_str().to_owned()),
+                Reach::Exact,
+            );
+            announcement.send();
+        }
+        Ok(Self { cache: cache.clone(), intent: Some(intent), announcement })
+    }
+
+    /// Waits until other processes know of the write. [`Announced`] has an example.
+    pub fn announced(&self) -> Announced {
+        let mut announced = Announced::new();
+        self.announcement.add_confirmations_to(&mut announced);
+        announced
     }
 
     /// Stores the written value. Returns `false` if the key was removed instead, because of a concurrent

@@ -99,6 +99,16 @@ impl CacheInvalidation {
         }
     }
 
+    /// Whether it opens or closes a write, and so invalidates nothing.
+    pub(crate) fn is_announcement(&self) -> bool {
+        matches!(self, Self::Tag(tag) if Reserved::Open.matches(tag) || Reserved::Close.matches(tag))
+    }
+
+    /// Whether that holds for each part. An empty batch is a barrier, and does not count.
+    pub(crate) fn only_announces(&self) -> bool {
+        !self.each().is_empty() && self.each().iter().all(Self::is_announcement)
+    }
+
     /// Whether the cache has added it to what the caller asked for.
     pub(crate) fn is_internal(&self) -> bool {
         matches!(self, Self::Tag(tag) if Reserved::is_internal(tag))

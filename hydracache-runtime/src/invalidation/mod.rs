@@ -3,6 +3,7 @@
 //! [`message`] has the messages, and [`outgoing`] the form of their keys and tags for other processes. A
 //! [`ticket`](mod@ticket) says when one is published. `sharing/bus` carries them.
 
+pub(crate) mod announced;
 mod message;
 mod not_confirmed;
 mod outgoing;

@@ -19,7 +19,7 @@ macro_rules! spellings {
     };
 }
 
-// `Query` must follow the kinds that begin with its text, because the first match counts.
+// `Query` and `Pause` must follow the kinds that begin with their text, because the first match counts.
 spellings! {
     /// A kind of reserved tag. The examples are for the entity `user` with the collection `users`.
     ///
@@ -44,6 +44,7 @@ spellings! {
     /// | `Put` | `db:%*:%put` | no entry: in a message, it says that the next key is that of a `put` | nothing |
     /// | `Start` | `%start:user:` | no entry: it stands for all tags that begin with its rest. A record in a second tier has its marker for the first segment of each tag | a write that cannot know its tags, or that has `user:*` |
     /// | `Pause` | `%pause:t:user:7` | no entry: it keeps a tag (`t:`) or some keys (`k:`) from being stored. Alone, it is the marker of any pause | a write that may commit later |
+    /// | `Open`, `Close` | `%pause:c:ID` | no entry: in a message, they announce a write, see `sharing/announcements/format.rs` | nothing |
     /// | `BeginOfWrite`, `EndOfWrite` | `%write:begin` | no entry | a write that takes several messages, as its first and last tag |
     Members = "db:%*:%members:",
     AnyRow = "db:%*:%row:",
@@ -60,6 +61,8 @@ spellings! {
     Zones = "%zones:",
     Digest = "%key:",
     Start = "%start:",
+    Open = "%pause:o:",
+    Close = "%pause:c:",
     Pause = "%pause:",
     BeginOfWrite = "%write:begin",
     EndOfWrite = "%write:end",

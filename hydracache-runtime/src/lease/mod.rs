@@ -7,6 +7,7 @@
 //! | `readers.rs` | the same for a cache with a bus or a follower |
 //! | `near_copies.rs` | how a second tier tells the memory of changes, and until when copies there may be used |
 //! | `near.rs` | what an entry knows of that |
+//! | `write_list.rs` | until when a process knows that no writer has fallen silent |
 //! | `marker.rs` | one state of a tag or a key in a second tier |
 
 mod cluster;
@@ -14,6 +15,7 @@ mod marker;
 mod near;
 mod near_copies;
 mod readers;
+mod write_list;
 
 pub use cluster::ClusterLease;
 pub use marker::Marker;
@@ -23,3 +25,4 @@ pub(crate) use near_copies::{CopyUse, LeaseEnd};
 pub use near_copies::{NearCopies, NearLease, Renewal};
 pub use readers::ReaderLease;
 pub(crate) use readers::ReaderLeases;
+pub(crate) use write_list::ListLease;

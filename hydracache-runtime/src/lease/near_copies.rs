@@ -8,6 +8,7 @@ use std::fmt;
 use std::sync::Weak;
 use std::time::Duration;
 
+use super::ListLease;
 use crate::base::sync::standby::Standby;
 use crate::base::sync::{Arc, AtomicU64, Ordering, PlainMutex};
 use crate::base::time::clock::{Clock, Tick, nanos};
@@ -27,6 +28,7 @@ pub struct NearCopies {
     /// The ends of the leases that may still be in use.
     leases: Arc<PlainMutex<Vec<Weak<AtomicU64>>>>,
     standby: Weak<Standby>,
+    pub(crate) list_lease: ListLease,
 }
 
 impl NearCopies {
@@ -39,6 +41,7 @@ impl NearCopies {
             flush_markers: Vec::new(),
             leases: Arc::default(),
             standby: Weak::new(),
+            list_lease: ListLease::default(),
         }
     }
 
@@ -82,7 +85,12 @@ impl NearCopies {
         let mut leases = self.leases.lock();
         leases.retain(|lease| lease.strong_count() > 0);
         leases.push(Arc::downgrade(&until));
-        NearLease { until, clock: Arc::clone(&self.clock), length: self.length }
+        NearLease {
+            until,
+            clock: Arc::clone(&self.clock),
+            length: self.length,
+            list_lease: self.list_lease.clone(),
+        }
     }
 
     /// Whether copies may be in use under another lease than this one.
@@ -128,6 +136,7 @@ pub struct NearLease {
     until: Arc<AtomicU64>,
     clock: Arc<dyn Clock>,
     length: Duration,
+    list_lease: ListLease,
 }
 
 impl NearLease {
@@ -172,6 +181,10 @@ impl Renewal {
     /// Renews the lease. Call it when the server has answered and all changes that it reported before that
     /// answer were passed to [`NearCopies::changed`]. The lease counts from the start of the renewal.
     pub fn confirm(self) {
+        // After a freeze, a copy may be the target of a write that nobody has repaired yet.
+        if self.lease.list_lease.has_expired() {
+            return;
+        }
         // With `Release`, a hit that sees the later end also sees the invalidations that were reported
         // before. The maximum keeps a slow renewal from shortening the lease.
         self.lease.until.fetch_max(self.until.raw(), Ordering::Release);

@@ -102,6 +102,20 @@ fn every_bug_has_a_test() {
             | PlantedBug::OuterValueIsNotHidden
             | PlantedBug::MissTakesHidden
             | PlantedBug::WaiterTakesHidden
+            // The histories in `tests/system/tests/announcements` detect these.
+            | PlantedBug::BodyBeforeAnnouncement
+            | PlantedBug::AnnouncementIsNotRenewed
+            | PlantedBug::LeaseEndsBeforeCommit
+            | PlantedBug::ClosedBeforeInvalidation
+            | PlantedBug::WriteInDoubtIsClosed
+            | PlantedBug::TransactionIsNotAnnounced
+            | PlantedBug::AnnouncementNeverExpires
+            | PlantedBug::RepairOnlyCloses
+            | PlantedBug::TierIsUsedBeforeItsList
+            | PlantedBug::CatchUpIgnoresOpenWrites
+            | PlantedBug::FoundWriteIsForgotten
+            | PlantedBug::LaterWritePostpones
+            | PlantedBug::DrainLeavesPending
             // Threads rarely meet in the short windows of these bugs. Models detect them.
             | PlantedBug::MarkedBeforeVersion
             | PlantedBug::LogHasNoGaps

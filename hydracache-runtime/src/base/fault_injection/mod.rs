@@ -166,4 +166,30 @@ crate::__planted_bugs! {
     WriteTakesAnswerOfOtherWrite,
     /// A caller takes a value from a load that it has joined after the deadline of that value.
     LateWaiterIgnoresDeadline,
+    /// The body of a write does not wait for its announcement.
+    BodyBeforeAnnouncement,
+    /// A long write does not renew its announcement.
+    AnnouncementIsNotRenewed,
+    /// The lease of an announcement ends before the commit of a dead writer may land.
+    LeaseEndsBeforeCommit,
+    /// An announcement closes before the invalidations of its write.
+    ClosedBeforeInvalidation,
+    /// A write in doubt is not announced until its repeat.
+    WriteInDoubtIsClosed,
+    /// The targets of a transaction are not announced.
+    TransactionIsNotAnnounced,
+    /// Nobody notices the end of the lease of an announcement.
+    AnnouncementNeverExpires,
+    /// A repair closes a write without publishing its invalidations.
+    RepairOnlyCloses,
+    /// A process uses the second tier before it has read the list of the open writes.
+    TierIsUsedBeforeItsList,
+    /// `catch_up` leaves the targets of the open writes of other processes.
+    CatchUpIgnoresOpenWrites,
+    /// After `catch_up`, a load takes what such a write has outdated from the second tier or an owner.
+    FoundWriteIsForgotten,
+    /// Each write with `within` puts off the pending targets.
+    LaterWritePostpones,
+    /// `drain` does not send the pending targets.
+    DrainLeavesPending,
 }

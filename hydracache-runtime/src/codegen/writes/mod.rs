@@ -5,6 +5,7 @@
 //! | `invalidates.rs` | `#[invalidates]`: invalidates entries after a write |
 //! | `cache_put.rs` | `#[cache_put]`: stores the result of a write |
 //! | `write_body.rs` | the body of `#[invalidates]` and `#[cache_put]` |
+//! | `hiding.rs` | its window, which opens after the wait for its announcement |
 //! | `changing.rs` | targets that use a `&mut` argument |
 //! | `stack.rs` | the write attributes of one function are one write |
 //! | `at_commit.rs` | `#[invalidates(.., at = commit(tx))]`: invalidations that wait for the commit of a transaction |
@@ -18,6 +19,7 @@ pub(super) mod cache_put;
 pub(super) mod changing;
 pub(super) mod future_probe;
 pub(super) mod held_output;
+mod hiding;
 pub(super) mod invalidates;
 pub(super) mod published;
 pub(super) mod returned_future;

@@ -5,8 +5,10 @@ use std::task::{Context, Poll, ready};
 
 use futures_util::future::BoxFuture;
 
+use super::hiding::BeforeBody;
 use crate::audit::OpenWrite;
 use crate::base::sync::{Arc, PlainMutex, block_on};
+use crate::cache::pending_invalidation::PendingInvalidation;
 use crate::codegen::{CallSite, Confirmations};
 use crate::engine::{Frame, Target, Write};
 use crate::functions::runtime::Runtime;
@@ -18,6 +20,8 @@ pub struct WriteTargets {
     write: Arc<Write>,
     /// Work that must end before the body runs. The lock keeps the future of a write `Sync`.
     first: Option<PlainMutex<BoxFuture<'static, ()>>>,
+    /// The wait for the announcement, which runs meanwhile and ends last.
+    before_body: Option<Box<PlainMutex<Option<BeforeBody>>>>,
 }
 
 impl std::fmt::Debug for WriteTargets {
@@ -40,7 +44,30 @@ impl WriteTargets {
         Self {
             write: Write::begin(known.chain(late).chain(tags.iter().copied().map(Target::Tags))),
             first: None,
+            before_body: None,
         }
+    }
+
+    /// The same for the targets of one attribute.
+    pub(super) fn of(
+        known: &[PendingInvalidation],
+        functions: &[&'static CallSite],
+        tags: &[&'static str],
+    ) -> Self {
+        let targets = Self::new(known.iter().flat_map(PendingInvalidation::each), functions, tags);
+        if known.iter().any(PendingInvalidation::lags) {
+            targets.write.mark_lagging();
+        }
+        targets
+    }
+
+    pub(super) fn after_announcement(mut self, before_body: BeforeBody) -> Self {
+        self.before_body = Some(Box::new(PlainMutex::new(Some(before_body))));
+        self
+    }
+
+    fn take_before_body(&mut self) -> Option<BeforeBody> {
+        self.before_body.take()?.get_mut().take()
     }
 
     /// Lets the body run only after `first` has ended.
@@ -53,12 +80,19 @@ impl WriteTargets {
         if let Some(first) = self.first.take() {
             block_on(&mut *first.lock());
         }
+        if let Some(before_body) = self.take_before_body() {
+            before_body.finish_blocking();
+        }
     }
 
     fn poll_first(&mut self, context: &mut Context<'_>) -> Poll<()> {
         if let Some(first) = &mut self.first {
             ready!(first.lock().as_mut().poll(context));
             self.first = None;
+        }
+        if let Some(Some(waiting)) = self.before_body.as_deref_mut().map(PlainMutex::get_mut) {
+            ready!(Pin::new(&mut waiting.announced).poll(context));
+            self.take_before_body().into_iter().for_each(BeforeBody::finish);
         }
         Poll::Ready(())
     }

@@ -74,8 +74,8 @@ impl State {
     pub(in crate::engine) fn hurry(&self) {
         // Only the first writer wakes the thread, so the others take no lock.
         let was_urgent = self.is_urgent.swap(true, Ordering::AcqRel);
-        if !was_urgent && let Some(thread) = THREAD.lock().as_ref() {
-            thread.unpark();
+        if !was_urgent {
+            wake();
         }
     }
 
@@ -102,7 +102,7 @@ impl Engine {
     /// Removes all dead entries and unused versions. Returns the number of removed entries. O(entries +
     /// tags).
     pub(crate) fn sweep(&self) -> u64 {
-        self.expire_in_doubt_writes();
+        self.send_due_invalidations();
         self.report_long_writes();
         // Reset before the pass: what dies during the pass is found by the next one.
         self.sweep.dead.swap(false, Ordering::AcqRel);
@@ -158,6 +158,13 @@ static THREAD: PlainMutex<Option<thread::Thread>> = PlainMutex::new(None);
 
 /// The process in which the caches were built or last used, or 0.
 static USED_IN: AtomicU32 = AtomicU32::new(0);
+
+/// Lets the thread look at all caches now.
+pub(in crate::engine) fn wake() {
+    if let Some(thread) = THREAD.lock().as_ref() {
+        thread.unpark();
+    }
+}
 
 /// All caches of the process, the oldest first.
 pub(crate) fn all_engines() -> impl Iterator<Item = Arc<Engine>> {
@@ -265,7 +272,7 @@ fn visit_all() -> bool {
 /// Sweeps one cache if entries may have died and its pause is over.
 fn visit(engine: Arc<Engine>) {
     engine.follow_log_level();
-    engine.expire_in_doubt_writes();
+    engine.send_due_invalidations();
     engine.report_long_writes();
     if let Some(remote) = engine.remote() {
         remote.tick();

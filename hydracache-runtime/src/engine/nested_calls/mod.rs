@@ -70,12 +70,13 @@ impl Dependent for Engine {
 
 impl Drop for Engine {
     /// Invalidates the entries of other caches that were made of this one. Later invalidations could no
-    /// longer reach them.
+    /// longer reach them. Other processes get the targets that are still pending.
     fn drop(&mut self) {
         // A model that has failed must take no more locks.
         if cfg!(hydracache_shuttle) && std::thread::panicking() {
             return;
         }
+        self.publish_lagging_at_end();
         if let Some(version_table) = self.version_table.get() {
             version_table.close(|| self.validity.next_seq());
         }

@@ -4,7 +4,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 
 use smallvec::SmallVec;
 
-use super::{TierReadPause, WriteKind};
+use super::{Announcement, TierReadPause, WriteKind};
 use crate::base::error::CacheResult;
 use crate::base::positions::Positions;
 use crate::engine::{AtomicInvalidation, Engine, Initiator};
@@ -15,18 +15,20 @@ use crate::invalidation::receipt::WriteReceipt;
 pub(crate) type InCache<'a> = (&'a Engine, &'a CacheInvalidation, Initiator<'a>);
 
 /// Applies the invalidations in their order, and then publishes one message for each cache. The receipt has
-/// the first error.
+/// the first error. That message also closes the `announcement` of the write.
 ///
 /// If a store of the user panics, the panic continues after all targets are applied and published.
-pub(crate) fn invalidate_all(targets: &[InCache<'_>]) -> WriteReceipt {
-    write_all(WriteKind::SourceChanged, targets, &mut |_, (engine, what, by)| {
+pub(crate) fn invalidate_all(targets: &[InCache<'_>], announcement: Announcement) -> WriteReceipt {
+    write_all(WriteKind::SourceChanged, targets, announcement, &mut |_, (engine, what, by)| {
         engine.invalidate_locally(what, by)
     })
 }
 
 /// As [`invalidate_all`], for invalidations from an outbox, of which only a second tier is told.
 pub(crate) fn apply_all_received(targets: &[InCache<'_>]) -> WriteReceipt {
-    write_all(WriteKind::Received, targets, &mut |_, (engine, what, by)| engine.invalidate_locally(what, by))
+    write_all(WriteKind::Received, targets, Announcement::default(), &mut |_, (engine, what, by)| {
+        engine.invalidate_locally(what, by)
+    })
 }
 
 /// What a write is going to publish for one cache.
@@ -42,6 +44,7 @@ struct Message<'a> {
 pub(super) fn write_all(
     kind: WriteKind,
     targets: &[InCache<'_>],
+    mut announcement: Announcement,
     change_memory: &mut dyn FnMut(usize, InCache<'_>) -> CacheResult<()>,
 ) -> WriteReceipt {
     let is_needed = |(_, (engine, what, _)): &(_, &InCache<'_>)| !engine.is_needless(what);
@@ -73,8 +76,9 @@ pub(super) fn write_all(
         local = local.and(applied);
     }
     let mut receipt = WriteReceipt::new(local);
-    for message in messages {
+    for mut message in messages {
         if !message.outdated.is_empty() {
+            announcement.close_in(message.engine, &mut message.outdated);
             let ticket = message.engine.publish_change(CacheInvalidation::Batch(message.outdated));
             receipt = receipt.and(WriteReceipt::with_ticket(Ok(()), ticket));
         }
@@ -88,6 +92,9 @@ pub(super) fn write_all(
 impl Engine {
     /// [`invalidate_all`] in one cache.
     pub(crate) fn invalidate_all(&self, all: &[CacheInvalidation], by: Initiator<'_>) -> WriteReceipt {
-        invalidate_all(&all.iter().map(|what| (self, what, by)).collect::<SmallVec<_, 4>>())
+        invalidate_all(
+            &all.iter().map(|what| (self, what, by)).collect::<SmallVec<_, 4>>(),
+            Announcement::default(),
+        )
     }
 }

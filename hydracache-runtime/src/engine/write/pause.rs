@@ -6,8 +6,8 @@
 
 use crate::engine::Engine;
 use crate::invalidation::CacheInvalidation;
-use crate::key::tag::Reserved;
 use crate::key::tag::forms::STORED_TAG_BYTES;
+use crate::key::tag::{Reserved, starts};
 use crate::key::{secret, whole_segments, without_version};
 
 const OF_TAG: &str = "t:";
@@ -51,7 +51,7 @@ fn paused(what: &CacheInvalidation) -> String {
         if tag.len() <= ROOM {
             return [OF_TAG, tag].concat();
         }
-        return [OF_TAG, Reserved::Start.text(), &tag[..tag.floor_char_boundary(128)]].concat();
+        return [OF_TAG, starts::of_head(tag).as_str()].concat();
     }
     let keys = without_version(whole_segments(what.text().unwrap_or_default()));
     let function = keys.split(':').next().unwrap_or_default();

@@ -9,7 +9,7 @@ use foldhash::HashSet;
 use smallvec::SmallVec;
 
 use super::all_targets::{InCache, write_all};
-use super::{Intent, WriteKind};
+use super::{Announcement, Intent, WriteKind};
 use crate::base::fault_injection::{PlantedBug, planted};
 use crate::base::sync::Arc;
 use crate::engine::{Engine, Initiator, RemoteWrite};
@@ -29,24 +29,29 @@ pub(crate) struct WrittenValue {
 }
 
 /// Invalidates the targets, stores the values, and then publishes one message for each cache.
-pub(crate) fn write_with_values(targets: &[InCache<'_>], values: Vec<WrittenValue>) -> WriteReceipt {
+pub(crate) fn write_with_values(
+    targets: &[InCache<'_>],
+    values: Vec<WrittenValue>,
+    announcement: Announcement,
+) -> WriteReceipt {
     let key = |value: &WrittenValue| CacheInvalidation::Key(value.intent.key.as_str().to_owned());
     let keys: Vec<_> = values.iter().map(|value| (Arc::clone(&value.engine), key(value))).collect();
     let of_values = keys.iter().map(|(engine, key)| (&**engine, key, Initiator::Caller));
     // The keys of the values come last, so that a value is stored after all tags were invalidated.
     let all: SmallVec<_, 4> = targets.iter().copied().chain(of_values).collect();
     let mut values: Vec<_> = values.into_iter().map(|value| Storing::begin(value, targets)).collect();
-    let receipt = write_all(WriteKind::SourceChanged, &all, &mut |position, (engine, what, by)| {
-        if let Some(at) = position.checked_sub(targets.len()) {
-            values[at].store();
-        } else {
-            engine.invalidate_locally(what, by)?;
-            for value in values.iter_mut().filter(|one| one.value.engine.id() == engine.id()) {
-                value.count_own(what);
+    let receipt =
+        write_all(WriteKind::SourceChanged, &all, announcement, &mut |position, (engine, what, by)| {
+            if let Some(at) = position.checked_sub(targets.len()) {
+                values[at].store();
+            } else {
+                engine.invalidate_locally(what, by)?;
+                for value in values.iter_mut().filter(|one| one.value.engine.id() == engine.id()) {
+                    value.count_own(what);
+                }
             }
-        }
-        Ok(())
-    });
+            Ok(())
+        });
     for value in values {
         value.share();
     }
@@ -163,7 +168,7 @@ impl Storing {
 
 #[cfg(all(hydracache_shuttle, feature = "test-util"))]
 mod models {
-    use super::{WrittenValue, write_with_values};
+    use super::{Announcement, WrittenValue, write_with_values};
     use crate::base::sync::{Arc, AtomicU64, Ordering::SeqCst};
     use crate::engine::Initiator;
     use crate::entry::value::ValueFormat;
@@ -195,7 +200,12 @@ mod models {
                     .ok()
                     .flatten();
                 let own = (&*cache.engine, &CacheInvalidation::Tag("row".to_owned()), Initiator::Caller);
-                write_with_values(&[own], vec![WrittenValue { engine, intent, entry, in_tier: None }]).fire();
+                write_with_values(
+                    &[own],
+                    vec![WrittenValue { engine, intent, entry, in_tier: None }],
+                    Announcement::default(),
+                )
+                .fire();
                 second.join().expect("the writer does not panic");
                 assert!(
                     cache

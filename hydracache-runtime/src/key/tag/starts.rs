@@ -33,6 +33,11 @@ pub fn start_of_wildcard(tag: &str) -> Option<Tag> {
     Some(Reserved::Start.tag(&start[..start.floor_char_boundary(LONGEST_START)]))
 }
 
+/// For a tag that is too long to be sent inside another one: a short tag that stands for it and for others.
+pub(crate) fn of_head(tag: &str) -> Tag {
+    Reserved::Start.tag(&tag[..tag.floor_char_boundary(LONGEST_SEGMENT)])
+}
+
 /// Whether the invalidation of some tag with this start may reach an entry's tag.
 pub(crate) fn covers(start: &str, tag: &str) -> bool {
     forms::may_start_with(tag, start)

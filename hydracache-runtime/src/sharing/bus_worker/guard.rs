@@ -35,7 +35,7 @@ pub(super) async fn catch_panics<F: Future>(call: impl FnOnce() -> F) -> Result<
 ///
 /// These are two separate steps. If the cache were dropped while a first panic unwinds, a second one would
 /// abort the process.
-pub(super) fn with_engine(engine: &Weak<Engine>, work: impl FnOnce(&Engine)) {
+pub(in crate::sharing) fn with_engine(engine: &Weak<Engine>, work: impl FnOnce(&Engine)) {
     let Some(engine) = engine.upgrade() else { return };
     let worked = catch_unwind(AssertUnwindSafe(|| work(&engine)));
     let dropped = catch_unwind(AssertUnwindSafe(|| drop(engine)));

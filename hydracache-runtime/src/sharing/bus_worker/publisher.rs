@@ -7,6 +7,7 @@
 //! So receivers get few messages, and do not fall behind the messages that the bus keeps.
 
 use std::sync::Weak;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use super::guard::{catch_panics, double, with_engine};
@@ -28,11 +29,17 @@ const POSITION_INTERVAL: Duration = Duration::from_secs(5);
 /// old values, and a second tier is not read.
 const MAX_PUBLISH_DELAY: Duration = Duration::from_millis(250);
 
+/// How long announcements for which nobody waits are held back. Usually an invalidation or another open
+/// follows, which would otherwise wait for their round trip.
+const LINGER: Duration = Duration::from_millis(1);
+
 pub(super) struct Publisher {
     pub(super) engine: Weak<Engine>,
     pub(super) clock: Arc<dyn Clock>,
     pub(super) bus: Arc<dyn CacheInvalidationBus>,
     pub(super) queue: Arc<PublishQueue>,
+    /// The last call of the bus has failed, if only for a position.
+    pub(super) is_refused: Arc<AtomicBool>,
 }
 
 impl Publisher {
@@ -56,6 +63,9 @@ impl Publisher {
             }
             if let Some(pause) = pace.next(Instant::now()) {
                 system_sleep(pause).await;
+            }
+            if !self.queue.is_urgent() {
+                first_of(self.queue.wait_until_urgent(), system_sleep(LINGER)).await;
             }
             // The head is taken after the pause, because until then it can absorb more invalidations.
             let Some(message) = self.queue.head() else { continue };
@@ -127,6 +137,7 @@ impl Publisher {
         self.queue.begin_attempt();
         let published =
             first_of(catch_panics(|| self.bus.publish(message)), system_sleep(2 * STALL_TIMEOUT)).await;
+        self.is_refused.store(!matches!(published, Some(Ok(Ok(())))), Ordering::Relaxed);
         match published {
             Some(Ok(answer)) => answer,
             Some(Err(panicked)) => Err(panicked),

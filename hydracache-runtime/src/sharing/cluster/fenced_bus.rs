@@ -43,6 +43,10 @@ impl CacheInvalidationBus for FencedBus {
         self.bus.max_batch_bytes()
     }
 
+    fn announces_writes(&self) -> bool {
+        self.bus.announces_writes()
+    }
+
     fn check_login(&self) -> Option<crate::sharing::bus::LoginCheck> {
         self.bus.check_login()
     }

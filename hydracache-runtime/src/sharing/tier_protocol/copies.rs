@@ -4,6 +4,7 @@ use std::collections::HashSet;
 
 use super::claims::Task;
 use super::{SecondTier, second_tier};
+use crate::base::error::CacheResult;
 use crate::base::sync::{Arc, Ordering};
 use crate::base::time::clock::{Tick, nanos};
 use crate::base::time::sleep::system_sleep;
@@ -12,15 +13,19 @@ use crate::entry::Entry;
 use crate::key::StoreKey;
 use crate::lease::{Near, SeenMarkers};
 use crate::sharing::catch_up::Fallback;
+use crate::sharing::tier_storage::TierRead;
 
 /// Makes every invalidation final here that the tier has accepted before this call. Returns `false` if it has
-/// needed the fallback.
+/// needed the fallback. Only a call that may flush also sees to the open writes of other processes.
 pub(crate) async fn catch_up(engine: &Engine, fallback: Fallback) -> bool {
     let Some(tier) = second_tier(engine) else { return true };
     let began = engine.validity.next_seq();
     // When a read returns, the earlier changes have been reported, but only under the lease of that read.
     // Copies under the lease of an earlier connection may have missed some.
-    let read = tier.call(tier.config.tier.read(None, &[tier.names.all()])).await;
+    let read = match fallback {
+        Fallback::Flush => tier.writes.catch_up(tier, engine).await,
+        Fallback::GiveUp => tier.read_for_catch_up().await,
+    };
     let may_miss_changes = match &read {
         Ok(read) => tier.near.has_lease_besides(read.lease.as_ref()),
         Err(_) if fallback == Fallback::GiveUp => return false,
@@ -41,6 +46,10 @@ fn exact_copies(entry: &Entry) -> impl Iterator<Item = &Arc<Near>> {
 }
 
 impl SecondTier {
+    pub(super) async fn read_for_catch_up(&self) -> CacheResult<TierRead> {
+        self.call(self.config.tier.read(None, &[self.names.all()])).await
+    }
+
     /// Lets a copy whose lease ends before `needed_until` be used again, if none of its markers has changed.
     /// Otherwise a new connection, or a tier that reports no changes, would cost a load.
     pub(crate) async fn confirm(&self, engine: &Engine, key: &str, entry: &Entry, needed_until: Tick) {

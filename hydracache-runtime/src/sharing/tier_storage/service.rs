@@ -11,7 +11,7 @@ use bytes::Bytes;
 use tower_layer::Layer;
 use tower_service::Service;
 
-use super::{DEFAULT_MAX_TTL, NearCopies, StoredValues, Tier, TierRead, TierSize};
+use super::{DEFAULT_MAX_TTL, NearCopies, OpenWrites, StoredValues, Tier, TierRead, TierSize};
 use crate::base::error::{CacheResult, Error};
 use crate::base::sync::{Arc, PlainMutex};
 use crate::lease::Marker;
@@ -260,6 +260,10 @@ where
 
     fn stored_values(&self) -> Option<&dyn StoredValues> {
         self.tier.as_ref()?.stored_values()
+    }
+
+    fn open_writes(&self) -> Option<&dyn OpenWrites> {
+        self.tier.as_ref()?.open_writes()
     }
 
     fn concealed(&self, name: &str, marker: Marker) -> Option<(String, Marker)> {

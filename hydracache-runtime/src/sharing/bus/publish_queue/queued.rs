@@ -28,6 +28,8 @@ pub(super) struct Queued {
     pub(super) is_sent: bool,
     /// How many of its invalidations are those of a `put` and go without their mark.
     pub(super) unmarked_puts: u64,
+    /// When the first open of a write was added.
+    pub(super) opened_at: Option<Instant>,
     /// Each with the start of its wait, the oldest first.
     pub(super) resolvers: SmallVec<(Instant, Resolver), 1>,
 }
@@ -39,6 +41,7 @@ impl Queued {
             message,
             is_sent: false,
             unmarked_puts: 0,
+            opened_at: None,
             resolvers: SmallVec::new(),
         }
     }
@@ -51,6 +54,10 @@ impl Queued {
     pub(super) fn has_room_for(&self, more: usize, limit: usize) -> bool {
         let first = self.message.invalidation().each().first();
         !self.is_sent && self.texts + more <= limit && first.is_none_or(|one| one.text().is_some())
+    }
+
+    pub(super) fn only_announces(&self) -> bool {
+        self.message.invalidation().only_announces()
     }
 
     pub(super) fn add(&mut self, more: CacheInvalidation) {

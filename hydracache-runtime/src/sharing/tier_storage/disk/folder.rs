@@ -222,10 +222,7 @@ impl Folder {
         expected: &[u8],
         new: Option<(Bytes, Duration)>,
     ) -> io::Result<bool> {
-        let files = match self.open_files() {
-            Some(files) if files.values.lock.is_in_place() => files,
-            outdated => self.reopen(outdated).await?,
-        };
+        let files = self.files_in_place().await?;
         if let Some(limit) = new.as_ref().and_then(|(record, _)| files.values.exceeded_by(name, record)) {
             self.problems.add(&finding!("a value is too large to be stored", fix = "raise {limit}"));
             // The expected record is removed all the same. Others would wait for a claim that stayed.
@@ -286,13 +283,21 @@ impl Folder {
         self.id ^ u64::from(process_id())
     }
 
-    fn open_files(&self) -> Option<Arc<Files>> {
+    pub(super) fn open_files(&self) -> Option<Arc<Files>> {
         self.files.lock().clone()
     }
 
     /// The open files, if at least their table is the one in the folder.
     fn with_table(&self) -> Option<Arc<Files>> {
         self.open_files().filter(|files| files.markers.is_in_place())
+    }
+
+    /// As [`files`](Self::files), without a look for changes.
+    pub(super) async fn files_in_place(&self) -> io::Result<Arc<Files>> {
+        match self.open_files() {
+            Some(files) if files.values.lock.is_in_place() => Ok(files),
+            outdated => self.reopen(outdated).await,
+        }
     }
 
     /// The files that are in the folder now, which are opened or created if necessary.

@@ -7,6 +7,7 @@
 //! | `markers.rs` | the file `markers`, a table of markers by the hashes of their names |
 //! | `pins.rs` | the file `pins`, which keeps names that share a slot from ending each other |
 //! | `changes.rs` | the file `changes`, which tells running processes of invalidations |
+//! | `writes.rs` | the files in `writes/`, which announce the open writes |
 //! | `value_file.rs` | the format of the files in `values/` |
 //! | `values.rs`, `eviction.rs` | read, replace and evict them |
 //! | `usage.rs` | the file `usage`: the bytes in use, and the lock of the folder |
@@ -34,6 +35,7 @@ mod thrashing;
 mod usage;
 mod value_file;
 mod values;
+mod writes;
 
 use std::path::{Path, PathBuf};
 use std::sync::{OnceLock, Weak};
@@ -46,7 +48,7 @@ use etcetera::BaseStrategy as _;
 
 use self::folder::Folder;
 pub use self::info::{DiskInfo, DiskUsage};
-use super::{NearCopies, Tier, TierRead, TierSize};
+use super::{NearCopies, OpenWrites, Tier, TierRead, TierSize};
 use crate::base::error::{CacheResult, Error, ErrorKind};
 use crate::base::sync::Arc;
 use crate::lease::{Marker, NearLease};
@@ -270,6 +272,10 @@ impl Tier for DiskTier {
 
     fn hides_keys(&self) -> bool {
         true
+    }
+
+    fn open_writes(&self) -> Option<&dyn OpenWrites> {
+        Some(self)
     }
 
     fn concealed(&self, name: &str, marker: Marker) -> Option<(String, Marker)> {

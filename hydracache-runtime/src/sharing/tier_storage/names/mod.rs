@@ -18,6 +18,7 @@
 //! | `cache:t:db:%*:%plain:<function>` | the marker of all those keys, for writers where the function is not `memory_only` |
 //! | `cache:k:<function>:%#<number>` | the marker of a key of a `memory_only` function, in a record on the disk |
 //! | `cache:y` | the types of the stored values, for a reader that names no type |
+//! | `cache:w` | the list of the open writes. A tier may add names that begin with `cache:w:` |
 //! | `cache:a` | the marker of all values |
 //! | `cache:a:start` | changes before the marker of any start. No record has it, see [`Names::any_start`] |
 //! | `cache:e:<number>` | an epoch, see [`Names::epochs`] |
@@ -141,6 +142,11 @@ impl Names {
     #[cfg(any(feature = "disk", feature = "test-util"))]
     pub(crate) fn is_types(name: &str) -> bool {
         name.split_once(':').is_some_and(|(_, name)| name == "y")
+    }
+
+    /// The name of the list of the open writes.
+    pub(crate) fn writes(&self) -> String {
+        [&self.prefix, "w"].concat()
     }
 
     /// The marker of all values, which a flush changes.
@@ -288,6 +294,7 @@ impl Names {
             CacheInvalidation::Key(key) | CacheInvalidation::Expire(key) => {
                 self.of_key(key).chain(self.for_other_setting(key)).collect()
             }
+            CacheInvalidation::Tag(_) if what.is_announcement() => Vec::new(),
             CacheInvalidation::Tag(tag) if Reserved::Pause.matches(tag) => self.changed_by_pause(tag),
             CacheInvalidation::Tag(tag) => self.changed_by_tag(tag),
             // A prefix also invalidates other keys with the same first segment, which costs loads. Exact

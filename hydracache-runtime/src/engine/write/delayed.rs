@@ -1,0 +1,119 @@
+//! Invalidations that wait for a timer: the repeats of writes in doubt, and targets with `within`.
+//!
+//! If the process dies meanwhile, others invalidate them. For that, they share one announcement.
+
+use std::panic::{AssertUnwindSafe, catch_unwind};
+
+use super::InDoubtWrite;
+use super::lagging::Taken;
+use crate::base::fault_injection::{PlantedBug, planted};
+use crate::base::sync::Arc;
+use crate::engine::{Delayed, Engine, Initiator};
+use crate::entry::Entry;
+use crate::invalidation::CacheInvalidation;
+
+impl Engine {
+    /// Invalidates a target at most `within` nanoseconds from now.
+    pub(crate) fn invalidate_within(self: &Arc<Self>, what: &CacheInvalidation, within: u64) {
+        self.add_lagging(what, within, 0);
+    }
+
+    /// For a write in doubt: invalidates it once more, at most that long after the write may have committed.
+    pub(crate) fn repeat_within(self: &Arc<Self>, what: &CacheInvalidation, within: u64) {
+        if self.config.abandoned_write_timeout != 0 {
+            self.add_lagging(what, within, self.config.abandoned_write_timeout);
+        }
+    }
+
+    fn add_lagging(self: &Arc<Self>, what: &CacheInvalidation, within: u64, delay: u64) {
+        if self.is_needless(what) {
+            return;
+        }
+        // In standby, no thread would send it.
+        self.config.standby.end();
+        let is_full = self.lagging.add(self, what.clone(), within, delay);
+        if let Some(announcer) = self.announcer() {
+            announcer.add_delayed(self, what, Delayed::Lagging);
+        }
+        if is_full {
+            // The caller may be a value that is dropped while its thread sends, so it must not wait.
+            let _sending = self.in_doubt_writes.sending.try_lock();
+            self.send_lagging_early();
+        }
+    }
+
+    /// Sends the delayed invalidations whose time has come.
+    pub(in crate::engine) fn send_due_invalidations(&self) {
+        let _sending = self.turn_to_send();
+        if self.in_doubt_writes.is_empty() && self.lagging.is_empty() {
+            return;
+        }
+        let now = self.now();
+        let mut due = self.in_doubt_writes.take_due(now);
+        due.extend(self.lagging.take_due(now));
+        self.send_delayed(&due);
+        self.in_doubt_writes.end_pauses(now);
+    }
+
+    /// Sends all delayed invalidations now, because the process may exit before they are due. Writes in doubt
+    /// are still repeated at their time.
+    pub(crate) fn send_delayed_early(&self) {
+        let sending = self.turn_to_send();
+        if !planted(PlantedBug::DrainLeavesPending) {
+            self.send_lagging_early();
+        }
+        // A cache that is alone ends with its process.
+        if self.remote().is_some() {
+            self.send_delayed(&self.in_doubt_writes.all_early());
+        }
+        drop(sending);
+        if let Some(announcer) = self.announcer() {
+            announcer.review_delayed(self);
+        }
+    }
+
+    /// Sends the pending targets. Those of writes in doubt become ordinary repeats.
+    fn send_lagging_early(&self) {
+        let Taken { pending, repeats } = self.lagging.take_all();
+        for what in &repeats {
+            self.mark_in_doubt(what, InDoubtWrite::Failed);
+        }
+        self.send_delayed(&pending);
+    }
+
+    /// For a cache that is dropped. Its memory needs no invalidation.
+    pub(in crate::engine) fn publish_lagging_at_end(&self) {
+        if self.lagging.is_empty() {
+            return;
+        }
+        let Taken { pending, repeats } = self.lagging.take_all();
+        self.publish_change(CacheInvalidation::Batch([pending, repeats].concat()));
+        if let Some(announcer) = self.announcer() {
+            announcer.review_delayed(self);
+        }
+    }
+
+    fn turn_to_send(&self) -> Option<std::sync::MutexGuard<'_, ()>> {
+        // In models no write expires, and they cannot schedule a thread that waits for this lock.
+        if cfg!(hydracache_shuttle) { None } else { Some(self.in_doubt_writes.sending.lock()) }
+    }
+
+    fn send_delayed(&self, all: &[CacheInvalidation]) {
+        // A store of the user that panics must not stop the sweeper.
+        let _ = catch_unwind(AssertUnwindSafe(|| self.invalidate_all(all, Initiator::Sweep).fire()));
+    }
+
+    /// Visits the delayed invalidations that other processes should know of. `None` while some are being
+    /// sent, because those are neither here nor in the publish queue.
+    pub(crate) fn visit_delayed(&self, visit: &mut dyn FnMut(&CacheInvalidation, Delayed)) -> Option<()> {
+        let _sending = self.in_doubt_writes.sending.try_lock()?;
+        self.in_doubt_writes.visit_announced(|what| visit(what, Delayed::Repeat));
+        self.lagging.visit(|what| visit(what, Delayed::Lagging));
+        Some(())
+    }
+
+    /// Whether a target with `within` is going to invalidate an entry.
+    pub(crate) fn is_pending(&self, key: &str, entry: &Entry) -> bool {
+        !self.lagging.is_empty() && self.lagging.reach(key, entry)
+    }
+}

@@ -1,0 +1,203 @@
+//! [`WriteList`]: the open writes in a second tier. `sharing/announcements/` has the rules.
+//!
+//! The tier keeps the list, so a write is repaired even if all processes have died. Each process reads it
+//! each second. After a start, a freeze or an outage, it does so before it uses the tier or its copies.
+
+use std::sync::Weak;
+use std::time::Duration;
+
+use super::{SecondTier, connected_tier};
+use crate::base::error::CacheResult;
+use crate::base::fault_injection::{PlantedBug, planted};
+use crate::base::ids::next_id;
+use crate::base::platform::Instant;
+use crate::base::sync::{Arc, PlainMutex};
+use crate::base::time::clock::Tick;
+use crate::base::time::sleep::{first_of, system_sleep};
+use crate::engine::Engine;
+use crate::entry::Entry;
+use crate::invalidation::CacheInvalidation;
+use crate::lease::ListLease;
+use crate::sharing::announcements::{
+    Announcements, INTERVAL, Notice, OpenTarget, invalidate_here, random_pause, reach, read_targets, repair,
+};
+use crate::sharing::bus_worker::with_engine;
+use crate::sharing::tier_storage::{StoredWrite, TierRead};
+
+/// For how long a list counts as current, besides the time of its calls. No lease of a write is shorter.
+const MAX_AGE: Duration = Duration::from_secs(2);
+
+pub(super) struct WriteList {
+    announcements: Arc<Announcements>,
+    lease: ListLease,
+    /// Held by the one load that reads an outdated list.
+    reading: tokio::sync::Mutex<()>,
+    /// A local tier is called from several threads. This keeps a renewal from following a close.
+    changing: tokio::sync::Mutex<()>,
+    /// The writes whose close has failed.
+    unclosed: PlainMutex<Vec<u64>>,
+    /// The targets in the last list, if the cache is audited.
+    for_audit: PlainMutex<Vec<OpenTarget>>,
+}
+
+/// The list at one moment.
+struct Listed {
+    began: Instant,
+    /// From `next_id`, before the list was read.
+    since: u64,
+    writes: Vec<(StoredWrite, bool)>,
+}
+
+impl WriteList {
+    pub(super) fn new(engine: &Engine, lease: ListLease) -> Self {
+        Self {
+            announcements: Arc::clone(Announcements::of(engine).expect("the builder has prepared them")),
+            lease,
+            reading: tokio::sync::Mutex::default(),
+            changing: tokio::sync::Mutex::default(),
+            unclosed: PlainMutex::default(),
+            for_audit: PlainMutex::default(),
+        }
+    }
+
+    /// Stores the writes that a message opens. A failure leaves them unannounced until their next renewal.
+    pub(super) async fn open(&self, tier: &SecondTier, message: &CacheInvalidation) {
+        let mut ids: Vec<_> = notices(message).filter_map(|(id, is_open)| is_open.then_some(id)).collect();
+        let (Some(sender), false) = (&self.announcements.sender, ids.is_empty()) else { return };
+        let Some(stored) = tier.config.tier.open_writes() else { return };
+        ids.sort_unstable();
+        ids.dedup();
+        let _turn = if tier.is_local() { Some(self.changing.lock().await) } else { None };
+        let writes: Vec<_> =
+            ids.into_iter().filter_map(|id| Some((id, sender.stored_targets(id)?))).collect();
+        if !writes.is_empty() {
+            drop(
+                tier.observe(Tick::of(&tier.clock), stored.open(&tier.names.writes(), &writes, sender.lease))
+                    .await,
+            );
+        }
+    }
+
+    /// Removes the writes that a message closes. Call it after the markers of that message have changed.
+    pub(super) async fn close(&self, tier: &Arc<SecondTier>, message: &CacheInvalidation) {
+        let ids: Vec<_> = notices(message).filter_map(|(id, is_open)| (!is_open).then_some(id)).collect();
+        if ids.is_empty() {
+            return;
+        }
+        if tier.is_local() {
+            let _turn = self.changing.lock().await;
+            return self.remove(tier, ids).await;
+        }
+        // The write is final already, so its caller does not wait for this round trip.
+        let own = Arc::clone(tier);
+        tier.worker().spawn(tier.unsent.count_erasure(async move { own.writes.remove(&own, ids).await }));
+    }
+
+    async fn remove(&self, tier: &SecondTier, ids: Vec<u64>) {
+        let Some(stored) = tier.config.tier.open_writes() else { return };
+        if tier.call(stored.close(&tier.names.writes(), &ids)).await.is_err() {
+            self.unclosed.lock().extend(ids);
+        }
+    }
+
+    /// Reads the list each second, until the cache is dropped.
+    pub(super) async fn watch(tier: Arc<SecondTier>, engine: Weak<Engine>) {
+        system_sleep(random_pause()).await;
+        while engine.strong_count() > 0 {
+            let list = &tier.writes;
+            let unclosed = std::mem::take(&mut *list.unclosed.lock());
+            if !unclosed.is_empty() {
+                list.remove(&tier, unclosed).await;
+            }
+            if let Ok(listed) = Self::read(&tier).await {
+                with_engine(&engine, |engine| list.follow(&tier, engine, listed));
+            }
+            system_sleep(INTERVAL).await;
+        }
+    }
+
+    /// Whether each write that had expired a moment ago is repaired, or has its repair in the queue.
+    #[inline]
+    pub(super) async fn is_current(&self, tier: &SecondTier, engine: &Engine) -> bool {
+        self.lease.is_valid()
+            || tier.config.tier.open_writes().is_none()
+            || planted(PlantedBug::TierIsUsedBeforeItsList)
+            || Box::pin(self.read_now(tier, engine)).await
+    }
+
+    async fn read_now(&self, tier: &SecondTier, engine: &Engine) -> bool {
+        let turn = self.reading.try_lock();
+        // On a local tier, the holder may be this very thread: a repair drops values, whose code may load.
+        if turn.is_err() && !tier.is_local() {
+            first_of(self.reading.lock(), system_sleep(tier.config.timeout)).await;
+            return self.lease.is_valid();
+        }
+        Self::read(tier).await.map(|listed| self.follow(tier, engine, listed)).is_ok()
+    }
+
+    async fn read(tier: &SecondTier) -> CacheResult<Listed> {
+        let (began, since) = (Instant::now(), next_id());
+        let name = tier.names.writes();
+        let writes = match tier.config.tier.open_writes() {
+            None => Vec::new(),
+            // Its files say nothing about the health of a local tier, and its values stay usable without them.
+            Some(stored) if tier.is_local() => stored.list(&name).await.unwrap_or_default(),
+            Some(stored) => tier.call(stored.list(&name)).await?,
+        };
+        Ok(Listed { began, since, writes })
+    }
+
+    /// Repairs the writes that have expired.
+    fn follow(&self, tier: &SecondTier, engine: &Engine, Listed { began, since, writes }: Listed) {
+        let Announcements { sender, found, .. } = &*self.announcements;
+        // After a longer call, the lease of a write that has closed meanwhile may have ended.
+        let is_prompt = began.elapsed() < MAX_AGE;
+        let mut open = Vec::new();
+        for ((id, stored), has_expired) in writes {
+            let targets = read_targets(&stored);
+            let is_running_here = sender.as_ref().is_some_and(|sender| sender.is_open(id));
+            let is_own = self.announcements.is_own(id);
+            if has_expired && !is_running_here && !planted(PlantedBug::AnnouncementNeverExpires) {
+                repair(engine, id, &targets, is_prompt && !is_own);
+            }
+            if !is_own {
+                open.push((id, targets));
+            }
+        }
+        found.follow(since, open.iter().map(|(id, targets)| (*id, &**targets)));
+        if engine.checker().is_some() {
+            *self.for_audit.lock() = open.into_iter().flat_map(|(_, targets)| targets).collect();
+        }
+        let calls = if tier.is_local() { Duration::ZERO } else { tier.config.timeout.saturating_mul(2) };
+        self.lease.renew(began, MAX_AGE.saturating_add(calls));
+    }
+
+    /// The read of a `catch_up`, which also invalidates the exact targets of the open writes.
+    ///
+    /// The list comes first. A write that it lacks has changed its markers, and the read reports those.
+    pub(super) async fn catch_up(&self, tier: &SecondTier, engine: &Engine) -> CacheResult<TierRead> {
+        let stored =
+            tier.config.tier.open_writes().filter(|_| !planted(PlantedBug::CatchUpIgnoresOpenWrites));
+        let Some(stored) = stored else { return tier.read_for_catch_up().await };
+        let found = &self.announcements.found;
+        let listed = tier.call(stored.list_and_read(&tier.names.writes(), &[tier.names.all()])).await;
+        let (mut writes, read) = listed.inspect_err(|_| found.become_blind())?;
+        writes.retain(|(id, _)| !self.announcements.is_own(*id));
+        let open: Vec<_> = writes.iter().map(|(id, stored)| (*id, read_targets(stored))).collect();
+        invalidate_here(engine, &found.add(open.iter().map(|(id, targets)| (*id, &**targets))));
+        Ok(read)
+    }
+}
+
+/// The ids of the writes in a message, each with whether it opens or closes.
+fn notices(message: &CacheInvalidation) -> impl Iterator<Item = (u64, bool)> {
+    message.each().iter().filter_map(Notice::read).map(|notice| match notice {
+        Notice::Open { id, .. } => (id, true),
+        Notice::Close { id } => (id, false),
+    })
+}
+
+/// Whether a write of another process in the last list reaches an entry. Only an audited cache knows that.
+pub(in crate::sharing) fn listed_writes_reach(engine: &Engine, key: &str, entry: &Entry) -> bool {
+    connected_tier(engine).is_some_and(|tier| reach(&tier.writes.for_audit.lock(), key, entry))
+}
