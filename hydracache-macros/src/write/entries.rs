@@ -2,8 +2,9 @@
 
 use proc_macro2::TokenStream;
 use syn::parse::ParseStream;
-use syn::{Expr, ExprAssign, Ident, Path, parenthesized};
+use syn::{Expr, ExprAssign, ExprRange, Ident, Path, parenthesized};
 
+use crate::diagnostics::spelled;
 use crate::parsing::target::Target;
 use crate::parsing::values::read_expression;
 
@@ -34,5 +35,19 @@ pub(super) fn read_target(input: ParseStream<'_>) -> syn::Result<Target> {
             "`#[invalidates]` does not store values: remove the part from `=` on, or use `#[cache_put]`";
         return Err(syn::Error::new(eq_token.span, message));
     }
-    Target::read(expr, "`get_user(user.id)`, or `all(get_user)` for all entries")
+    let target = Target::read(expr, "`get_user(user.id)`, or `all(get_user)` for all entries")?;
+    if let Some(wildcard) = target.arguments.iter().find(|argument| is_wildcard(argument)) {
+        let function = spelled(&target.path);
+        let message = format!(
+            "a target cannot leave out an argument of its key: write `all({function})` to invalidate all entries, \
+             or tag the entries and invalidate that tag"
+        );
+        return Err(syn::Error::new_spanned(wildcard, message));
+    }
+    Ok(target)
+}
+
+/// Whether it is `_` or `..`. The latter is also a range, but as a key it would match one entry, not all.
+fn is_wildcard(argument: &Expr) -> bool {
+    matches!(argument, Expr::Infer(_) | Expr::Range(ExprRange { start: None, end: None, .. }))
 }

@@ -63,4 +63,26 @@ mod target_is_unreadable {
     }
 }
 
+mod target_has_a_wildcard {
+    use hydracache::{cached, invalidates};
+
+    #[cached]
+    async fn list(board: u64, page: u64) -> Vec<u64> {
+        vec![board, page]
+    }
+
+    #[invalidates(list(..))]
+    async fn clear_boards() {}
+
+    #[invalidates(list(board, _))]
+    async fn post(board: u64) {
+        let _ = board;
+    }
+
+    #[invalidates(for board in boards { self::list(*board, ..) })]
+    async fn cross_post(boards: &[u64]) {
+        let _ = boards;
+    }
+}
+
 fn main() {}
