@@ -17,11 +17,11 @@ fn in_current_runtime(app: Router) -> Router {
 }
 
 /// A test with its own data.
-async fn test_with(cents: u64) {
+async fn test_with(cents: u64, wrap: fn(Router) -> Router) {
     let app = Router::new().route("/price", get(async move || price(cents, 7).await.to_string()));
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let url = format!("http://{}/price", listener.local_addr().unwrap());
-    let server = tokio::spawn(axum::serve(listener, in_current_runtime(app)).into_future());
+    let server = tokio::spawn(axum::serve(listener, wrap(app)).into_future());
     for _ in 0..4 {
         let client = reqwest::Client::builder().no_proxy().build().unwrap();
         let shown = client.get(&url).send().await.unwrap().text().await.unwrap();
@@ -35,6 +35,11 @@ async fn test_with(cents: u64) {
 async fn each_test_has_its_own_cache_in_all_tasks_of_its_server() {
     let recipe = super::blocks(include_str!("../../../docs/guide/testing.md"), "rust,ignore")[0];
     assert!(include_str!("many_threads.rs").contains(recipe));
-    Runtime::isolated().scope(test_with(100)).await;
-    Runtime::isolated().scope(test_with(200)).await;
+    Runtime::isolated().scope(test_with(100, in_current_runtime)).await;
+    Runtime::isolated().scope(test_with(200, in_current_runtime)).await;
+}
+
+#[hydracache::test(flavor = "multi_thread")]
+async fn with_our_attribute_the_server_needs_no_middleware() {
+    test_with(300, |app| app).await;
 }

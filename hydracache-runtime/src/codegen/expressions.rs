@@ -6,7 +6,7 @@ use std::future::Future;
 use crate::audit::Audit;
 use crate::functions::auditing;
 use crate::functions::descriptors::call_site::Facts;
-use crate::functions::runtime::Runtime;
+use crate::functions::runtime::isolated::TestFlavor;
 use crate::key::KeyBuf;
 use crate::key::tag::{Reserved, Tag, unreliable};
 
@@ -68,8 +68,8 @@ pub fn of_value<'a, V, R>(value: &'a V, closure: impl FnOnce(&'a V) -> R) -> R {
 }
 
 /// Runs a test with `#[hydracache::test]`.
-pub fn run_test<F: Future>(audit: Option<Audit>, test: F) -> F::Output {
-    auditing::in_test(audit, || Runtime::isolated().run_test(test))
+pub fn run_test<F: Future>(audit: Option<Audit>, flavor: TestFlavor, test: F) -> F::Output {
+    auditing::in_test(audit, || flavor.run(test))
 }
 
 /// Calls a function body. The closure is called once, so the body may return what it captured.

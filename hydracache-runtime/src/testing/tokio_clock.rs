@@ -15,9 +15,9 @@ const FAR_FUTURE: Duration = Duration::from_secs(100 * 365 * 24 * 60 * 60);
 /// A [`Clock`] for tests that follows the time of a tokio runtime.
 ///
 /// Under `#[tokio::test(start_paused = true)]`, expiry, hedges and timeouts then pass together with the
-/// `sleep` and `timeout` of the test, and a test of an hour takes no time. `start_paused` needs tokio's
-/// `test-util` feature. A deadline that is a `tokio::time::Instant` follows that time too, but one from `std`
-/// does not.
+/// `sleep` and `timeout` of the test, and a test of an hour takes no time. A deadline that is a
+/// `tokio::time::Instant` follows that time too, but one from `std` does not.
+/// `#[hydracache::test(start_paused)]` gives this clock to the caches of annotated functions.
 ///
 /// ```
 /// # use hydracache_runtime as hydracache;

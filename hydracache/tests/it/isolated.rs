@@ -1,6 +1,13 @@
 //! `#[hydracache::test]`, and the tower layer that chooses the runtime of a request.
 
+use std::sync::atomic::AtomicU8;
+use std::sync::atomic::Ordering::Relaxed;
+use std::time::Duration;
+
 use hydracache::cached;
+use tokio::runtime::{Handle, RuntimeFlavor};
+use tokio::task::{block_in_place, spawn_blocking};
+use tokio::time::{Instant, advance};
 
 #[cached(name = "isolated.answer", key = "all")]
 async fn answer() -> u32 {
@@ -10,7 +17,7 @@ async fn answer() -> u32 {
 async fn is_loaded_once_in_each_test() {
     assert_eq!(answer::stats().loads, 0, "another test has its own cache");
     assert_eq!(tokio::spawn(answer()).await.unwrap(), 42);
-    let blocking = tokio::task::spawn_blocking(answer::peek).await.unwrap();
+    let blocking = spawn_blocking(answer::peek).await.unwrap();
     assert_eq!((blocking, answer().await, answer::stats().loads), (Some(42), 42, 1), "all tasks share it");
 }
 
@@ -29,6 +36,68 @@ async fn another_test_has_others() -> Result<(), std::num::ParseIntError> {
 #[should_panic(expected = "as any test")]
 async fn a_test_can_fail() {
     panic!("as any test");
+}
+
+#[cached(key = "all", ttl = "5m")]
+async fn expiring() {}
+
+#[cached(key = "all", ttl = "5m", cache = "side")]
+fn expiring_in_named_cache() {}
+
+#[hydracache::test(start_paused)]
+async fn paused_time_expires_entries_in_all_caches() {
+    expiring().await;
+    spawn_blocking(expiring_in_named_cache).await.unwrap();
+    advance(Duration::from_secs(299)).await;
+    assert_eq!((expiring::peek(), expiring_in_named_cache::peek()), (Some(()), Some(())));
+    advance(Duration::from_secs(1)).await;
+    assert_eq!((expiring::peek(), expiring_in_named_cache::peek()), (None, None));
+}
+
+#[hydracache::test(start_paused = true, flavor = "current_thread")]
+async fn a_paused_test_has_its_own_caches() {
+    let start = Instant::now();
+    is_loaded_once_in_each_test().await;
+    assert_eq!(start.elapsed(), Duration::ZERO);
+}
+
+#[hydracache::test(start_paused = false, flavor = "multi_thread")]
+async fn a_test_with_several_threads_has_its_own_caches() {
+    assert_eq!(Handle::current().runtime_flavor(), RuntimeFlavor::MultiThread);
+    is_loaded_once_in_each_test().await;
+    // `block_in_place` hands the worker's tasks to a new thread.
+    let on_new_worker = || Handle::current().block_on(tokio::spawn(async { answer::peek() })).unwrap();
+    assert_eq!(tokio::spawn(async move { block_in_place(on_new_worker) }).await.unwrap(), Some(42));
+}
+
+#[hydracache::test(flavor = "multi_thread")]
+async fn another_test_with_several_threads_has_others() {
+    is_loaded_once_in_each_test().await;
+}
+
+#[cached(skip(source))]
+async fn never_invalidated(source: &AtomicU8) -> u8 {
+    source.load(Relaxed)
+}
+
+async fn read_a_stale_value() {
+    let source = AtomicU8::new(1);
+    never_invalidated(&source).await;
+    source.store(2, Relaxed);
+    never_invalidated(&source).await;
+}
+
+#[hydracache::test(start_paused, audit)]
+#[should_panic(expected = "never_invalidated")]
+async fn the_audit_fails_a_paused_test() {
+    read_a_stale_value().await;
+}
+
+#[hydracache::test(flavor = "multi_thread", audit)]
+#[should_panic(expected = "never_invalidated")]
+async fn the_audit_covers_caches_that_a_worker_builds() {
+    let in_own_runtime = async { hydracache::Runtime::isolated().scope(read_a_stale_value()).await };
+    tokio::spawn(in_own_runtime).await.unwrap();
 }
 
 #[cfg(feature = "tower")]

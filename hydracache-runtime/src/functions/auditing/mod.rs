@@ -71,10 +71,14 @@ pub(crate) fn in_test<R>(audit: Option<Audit>, test: impl FnOnce() -> R) -> R {
     result
 }
 
-/// Returns a function that gives the memoized calls of another thread the audit of this thread's test.
+/// Returns a function that gives another thread the audit of this thread's test: for the caches that it
+/// builds, and for its memoized calls.
 pub(in crate::functions) fn for_threads_of_test() -> impl Fn() + Send + Sync {
     let audit = OF_TEST.with_borrow(Clone::clone);
-    move || memoized::set_in_thread(audit.as_ref())
+    move || {
+        OF_TEST.set(audit.clone());
+        memoized::set_in_thread(audit.as_ref());
+    }
 }
 
 /// The audit of the environment with a `failure` of its own, so that a mistake fails only one test.

@@ -6,7 +6,7 @@ async fn has_an_argument(id: u64) {
     let _ = id;
 }
 
-#[hydracache::test(flavor = "multi_thread")]
+#[hydracache::test(worker_threads = 2)]
 async fn has_an_option() {}
 
 #[hydracache::test]
