@@ -64,7 +64,7 @@ async fn main() -> Result<(), Box<dyn Error>> {
     let app = Router::new()
         .route("/users", get(list))
         .route("/users/{id}", get(show).put(save))
-        .layer(axum::middleware::from_fn(read_own_writes))
+        .layer(hydracache::writes::ReadYourWritesLayer::new())
         .nest_service("/cache", hydracache::actuator::HydraCacheActuator::discover().routes())
         .with_state(db);
     let listener = tokio::net::TcpListener::bind(env::var("LISTEN")?).await?;
@@ -78,21 +78,6 @@ fn install_cache() -> Result<(), Box<dyn Error>> {
     let cache = HydraCache::local().max_capacity(100_000).invalidation_bus(bus);
     Runtime::builder().cache(cache).install()?;
     Ok(())
-}
-
-use axum::{extract::Request, http::HeaderValue, middleware::Next, response::Response};
-
-async fn read_own_writes(request: Request, next: Next) -> Result<Response, StatusCode> {
-    let has_written = |cookie: &HeaderValue| String::from_utf8_lossy(cookie.as_bytes()).contains("wrote=1");
-    if request.headers().get_all("cookie").iter().any(has_written) {
-        Runtime::current().try_catch_up().await.map_err(internal)?;
-    }
-    let is_write = !request.method().is_safe();
-    let mut response = next.run(request).await;
-    if is_write {
-        response.headers_mut().append("set-cookie", HeaderValue::from_static("wrote=1; Max-Age=3; Path=/"));
-    }
-    Ok(response)
 }
 
 #[test]

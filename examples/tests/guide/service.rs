@@ -18,7 +18,7 @@ const CHECK: &str = include_str!("../../../docs/guide/fix_mode.md");
 
 #[test]
 fn the_blocks_of_the_pages_make_up_the_program() {
-    let [install, middleware, layer] = blocks(SEVERAL, "rust,ignore").try_into().unwrap();
+    let [install, layer] = blocks(SEVERAL, "rust,ignore").try_into().unwrap();
     let [_program, check, _audit] = blocks(CHECK, "rust,ignore").try_into().unwrap();
     // Here, the service shares its package with other programs.
     let check = check.replace(".run()", r#".directory("src/bin/users.rs").run()"#);
@@ -26,7 +26,7 @@ fn the_blocks_of_the_pages_make_up_the_program() {
     let service = service.replace(".nest_service", &format!("{layer}        .nest_service"));
     let program = code(include_str!("../../src/bin/users.rs"));
     let (without_audit, _) = program.split_once("\n#[hydracache::test(audit").unwrap();
-    assert_eq!([&service, install, middleware, &check].join("\n"), without_audit);
+    assert_eq!([&service, install, &check].join("\n"), without_audit);
 }
 
 #[test]

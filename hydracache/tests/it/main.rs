@@ -62,6 +62,8 @@ mod overtaken;
 mod plain_values;
 mod put_during_a_load;
 mod read_back;
+#[cfg(feature = "tower")]
+mod read_your_writes;
 mod recorded_keys;
 mod reference;
 mod reference_cluster;
