@@ -2,8 +2,7 @@
 
 pub(crate) mod models;
 
-use std::path::Path;
-use std::process::{Command, Output};
+use std::process::Command;
 use std::thread;
 use std::time::{Duration, Instant};
 
@@ -19,8 +18,6 @@ const WRAPPER: &str = "xtask/optimise-runtime";
 pub(crate) fn run() -> anyhow::Result<()> {
     // In CI, a shallow clone should fail now, and not after the tests.
     history::is_available_for("the comparisons with the previous release")?;
-    // The build may replace this program, which then no longer knows its path.
-    let xtask = std::env::current_exe().context("cannot find the path of this program")?;
     let mut run = Run::default();
     run.check_sources()?;
     // Dropping the servers stops them, also after a failure.
@@ -28,14 +25,12 @@ pub(crate) fn run() -> anyhow::Result<()> {
     let programs = run.step("build", build_with_models)?;
     run.step("check-soak", || soak::coverage::check(&programs))?;
     thread::scope(|scope| {
-        // Many tests wait for timeouts or for servers. The models and the pairs use that time.
+        // Many tests wait for timeouts or for servers. The models use that time.
         let of_models = scope.spawn(models::run_when_idle);
-        let of_pairs = scope.spawn(|| run_pairs_when_idle(&xtask));
         run.tests("tests", || run_tests(with(&servers, all_tests()?)))?;
         // These have run above, so they do not count again.
         run.step("tests with backtraces", run_with_backtraces)?;
         run.tests("documentation tests", || run_tests(with(&servers, documentation_tests())))?;
-        run.step("rest of the pairs", || show(&of_pairs.join().expect("starting xtask does not panic")?))?;
         run.tests("rest of the models", || of_models.join().expect("starting cargo does not panic"))
     })?;
     run.finish();
@@ -49,22 +44,6 @@ fn run_with_backtraces() -> anyhow::Result<()> {
     command.args(["--", "--quiet", "editing::", "layouts::", "messages::", "warnings::"]);
     command.env("RUST_BACKTRACE", "1");
     ensure!(run_tests(command)?.passed > 0, "no test has one of these names");
-    Ok(())
-}
-
-/// With the lowest priority, like the models. The output waits, so that no failure gets lost among the tests.
-fn run_pairs_when_idle(xtask: &Path) -> anyhow::Result<Output> {
-    let mut command = workspace::command(xtask, &[]);
-    if cfg!(unix) {
-        command = workspace::command(Path::new("nice"), &["-n", "19"]);
-        command.arg(xtask);
-    }
-    command.args(["pairs", "sqlx"]).output().context("cannot start the pairs")
-}
-
-fn show(output: &Output) -> anyhow::Result<()> {
-    print!("{}", String::from_utf8_lossy(&output.stdout));
-    ensure!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr).trim_end());
     Ok(())
 }
 

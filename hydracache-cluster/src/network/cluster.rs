@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use hydracache_cluster_clients::__private::Background;
-use hydracache_runtime::bus_support::masked;
+use hydracache_runtime::bus_support::{drain_node, masked};
 use hydracache_runtime::{
     CacheInvalidationBus, CacheResult, ClusterBuilder, ClusterCandidate, ClusterControlPlane,
     ClusterGeneration, ClusterLease, ClusterLoads, ClusterLogStatus, ClusterMembership, ClusterNode,
@@ -161,6 +161,8 @@ impl HydraCluster {
     /// three seconds. The node then gives its vote to a node that stays, which takes a few seconds and at
     /// most 20. Nodes that all stop together keep their votes.
     ///
+    /// It first sends the targets with `within` that are pending.
+    ///
     /// If a process ends without this call, or with unconfirmed invalidations, the other nodes flush their
     /// caches. Call it after the last write: a later invalidation is not confirmed, and causes no flush.
     ///
@@ -212,6 +214,7 @@ impl HydraCluster {
         let (shared, inputs, behind) =
             (Arc::clone(&self.shared), self.inputs.clone(), Arc::clone(&self.buses_behind));
         let signed_off = async move {
+            drain_node(&shared.node_id).await;
             let (mut was_idle, mut has_asked) = (false, false);
             loop {
                 // Twice, because a bus is also idle for a moment between two messages.

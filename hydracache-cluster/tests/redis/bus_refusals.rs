@@ -14,7 +14,7 @@ use crate::proxy::Proxy;
 use crate::server::{Server, calls, on_both_servers, rejected_calls};
 use crate::turn;
 
-const READS: &str = "+@read +@connection +info";
+pub(crate) const READS: &str = "+@read +@connection +info";
 
 #[test]
 fn after_a_failed_snapshot_max_lag_applies_until_writes_work_again() {
@@ -61,7 +61,7 @@ fn a_reader_without_the_right_to_write_asks_once_and_stays_healthy() {
 }
 
 /// Creates a user with these rights, and returns its URL.
-fn user(server: &Server, rights: &str) -> String {
+pub(crate) fn user(server: &Server, rights: &str) -> String {
     let mut command = vec!["ACL", "SETUSER", "app", "on", ">word", "~*"];
     command.extend(rights.split(' '));
     assert_eq!(server.command(&command), "+OK\r\n");

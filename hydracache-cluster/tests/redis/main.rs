@@ -5,6 +5,7 @@
 
 #![allow(clippy::unwrap_used, reason = "clippy recognises test functions, but not their helpers")]
 
+mod announcements;
 mod bad_input;
 mod bus;
 mod bus_catch_up;

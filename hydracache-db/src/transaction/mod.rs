@@ -18,7 +18,6 @@ use crate::error::Result;
 use crate::fault_injection::{PlantedBug, planted};
 use crate::query::Fills;
 
-use commit::PendingCommit;
 #[cfg(feature = "diesel")]
 pub(crate) use commit::block_for_other_processes;
 pub(crate) use commit::wait_for_other_processes;
@@ -121,14 +120,12 @@ impl<X: DriverTransaction> DbTransaction<X> {
             }
             return Err(error);
         }
-        self.invalidations.list.announced().await;
         let Self { open, invalidations, transaction, fills, detached_commit, .. } = self;
         drop(open);
         let cache = invalidations.db().cache().clone();
-        let after = AfterCommit { pending: invalidations.into_pending_commit(), fills };
         let invalidated = match detached_commit {
-            Some(commit) => adoptable(&cache, after.run(commit(*transaction))).await,
-            None => after.run(transaction.commit()).await,
+            Some(commit) => adoptable(&cache, run_commit(commit(*transaction), invalidations, fills)).await,
+            None => run_commit(transaction.commit(), invalidations, fills).await,
         };
         wait_for_other_processes(invalidated?).await;
         Ok(())
@@ -191,23 +188,22 @@ impl<X: DriverTransaction> DbTransaction<X> {
     }
 }
 
-/// What happens when a commit completes.
-struct AfterCommit {
-    pending: PendingCommit,
+/// Sends the commit when other processes know its targets, and then invalidates those.
+async fn run_commit(
+    commit: impl Future<Output = Result<()>>,
+    invalidations: Invalidations,
     fills: Fills,
-}
-
-impl AfterCommit {
-    async fn run(self, commit: impl Future<Output = Result<()>>) -> Result<WriteReceipt> {
-        let invalidated = self.pending.finish(commit.await)?;
-        let late = planted(PlantedBug::FillAsOfTheCommit);
-        let read_stamp = if late { read_stamp(&self.fills.cache) } else { self.fills.since };
-        // After the invalidations, so that the cache rejects rows that the transaction itself has changed.
-        for fill in self.fills.list {
-            fill(read_stamp);
-        }
-        Ok(invalidated)
+) -> Result<WriteReceipt> {
+    invalidations.list.announced().await;
+    let pending = invalidations.into_pending_commit();
+    let invalidated = pending.finish(commit.await)?;
+    let late = planted(PlantedBug::FillAsOfTheCommit);
+    let read_stamp = if late { read_stamp(&fills.cache) } else { fills.since };
+    // After the invalidations, so that the cache rejects rows that the transaction itself has changed.
+    for fill in fills.list {
+        fill(read_stamp);
     }
+    Ok(invalidated)
 }
 
 impl<X: DriverTransaction> Deref for DbTransaction<X> {

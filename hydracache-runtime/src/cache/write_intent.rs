@@ -87,7 +87,7 @@ impl WriteIntent {
         // its drop removes the key.
         let entry = ops.outcome(intent, value, &ValueFormat::write_only(), (&options, None));
         let Some(intent) = self.intent.take() else { unreachable!("it was there just now") };
-        ops.close_intent(&intent, entry)
+        ops.close_intent(&intent, entry, std::mem::take(&mut self.announcement))
     }
 
     /// Closes the intent without a write. The cached value stays.

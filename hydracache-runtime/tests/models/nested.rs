@@ -121,7 +121,7 @@ fn independent() -> CacheOptions {
 /// One write that names both levels, the outer one first.
 fn both_keys(cache: &HydraCache) {
     // It hides nothing, as with `hide = false`.
-    let targets = CommitList::announced();
+    let targets = CommitList::of_transaction();
     for key in ["1:row", "0:row"] {
         targets.add(cache, CacheInvalidation::Key(key.to_owned()));
     }

@@ -102,7 +102,7 @@ fn every_bug_has_a_test() {
             | PlantedBug::OuterValueIsNotHidden
             | PlantedBug::MissTakesHidden
             | PlantedBug::WaiterTakesHidden
-            // The histories in `tests/system/tests/announcements` detect these.
+            // The histories and the kills in `tests/system/tests/announcements` detect these.
             | PlantedBug::BodyBeforeAnnouncement
             | PlantedBug::AnnouncementIsNotRenewed
             | PlantedBug::LeaseEndsBeforeCommit

@@ -21,7 +21,7 @@ struct Tx {
 impl Default for Tx {
     /// As in a `DbCache`, the list hides nothing before the commit. `hiding.rs` tests the other kind.
     fn default() -> Self {
-        Self { list: CommitList::announced(), statements: 0 }
+        Self { list: CommitList::of_transaction(), statements: 0 }
     }
 }
 

@@ -139,6 +139,9 @@ const TIERS: &[Job] = &[
         .count("HYDRACACHE_CATCH_UP_WRITES", 10_000),
     Job::tests("nested reads of two processes on Redis", "several_processes", &["nested::on_redis::"])
         .count("HYDRACACHE_NESTED_TIER_READS", 100_000),
+    Job::tests("random histories of writers that die", "announcements", &["histories::"])
+        .count("HYDRACACHE_ANNOUNCED_HISTORIES", 30),
+    Job::tests("the planted bugs of announcements on a tier", "announcements", &["planted_bugs_of_a_tier"]),
     Job::tests("calls of eight processes on one folder", "disk", &["race::no_call_is_stale"])
         .count("HYDRACACHE_DISK_CALLS", 50_000),
 ];

@@ -99,17 +99,18 @@ impl OpenWrites for RedisTier {
         self.refusal.check(&session, removed).map(drop)
     }
 
-    async fn list(&self, list: &str) -> CacheResult<Vec<(StoredWrite, bool)>> {
+    async fn list(&self, list: &str) -> CacheResult<Vec<StoredWrite>> {
         let session = self.session().await?;
         let (all, _) =
             session.link.ask(session.commands().on("HGETALL", list)).await.map_err(Error::Backend)?;
-        let writes = self.refusal.writes_in(&session, all)?;
-        if writes.is_empty() {
-            return Ok(Vec::new());
-        }
-        let names: Vec<_> = writes.iter().map(|(id, _)| lease_of(list, *id)).collect();
+        self.refusal.writes_in(&session, all)
+    }
+
+    async fn have_expired(&self, list: &str, ids: &[u64]) -> CacheResult<Vec<bool>> {
+        let session = self.session().await?;
+        let names: Vec<_> = ids.iter().map(|id| lease_of(list, *id)).collect();
         let leases = read_leases(&session, &names).await.map_err(Error::Backend)?;
-        Ok(writes.into_iter().zip(leases.iter().map(Option::is_none)).collect())
+        Ok(leases.iter().map(Option::is_none).collect())
     }
 
     async fn list_and_read(

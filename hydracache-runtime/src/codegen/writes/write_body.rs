@@ -61,8 +61,8 @@ impl WriteTargets {
         targets
     }
 
-    pub(super) fn after_announcement(mut self, before_body: BeforeBody) -> Self {
-        self.before_body = Some(Box::new(PlainMutex::new(Some(before_body))));
+    pub(super) fn after_announcement(mut self, before_body: Option<BeforeBody>) -> Self {
+        self.before_body = before_body.map(|it| Box::new(PlainMutex::new(Some(it))));
         self
     }
 

@@ -38,7 +38,7 @@ pub(crate) enum Delayed {
     Lagging,
 }
 
-/// The open writes of one cache, each with an id. No method is called under a lock of the engine.
+/// The open writes of one cache, each with an id.
 pub(crate) trait Announcer: Send + Sync {
     /// The id of a new write. Each must be closed.
     fn begin(&self) -> u64;
@@ -48,7 +48,7 @@ pub(crate) trait Announcer: Send + Sync {
     /// Counts a target of the write among the delayed ones until the write closes.
     fn add_lagging(&self, engine: &Engine, id: u64, what: &CacheInvalidation);
 
-    /// Call it after [`Engine::visit_delayed`] finds the target, and before its write closes.
+    /// Call it after [`Engine::few_delayed`] finds the target, and before its write closes.
     fn add_delayed(&self, engine: &Engine, what: &CacheInvalidation, why: Delayed);
 
     /// Sends the new targets of a write, and the new delayed ones.
@@ -62,7 +62,8 @@ pub(crate) trait Announcer: Send + Sync {
 
     fn close(&self, engine: &Engine, id: u64);
 
-    /// Stops announcing the delayed targets that were sent.
+    /// Stops announcing the delayed targets that were sent. None may be sent meanwhile, because those are
+    /// neither delayed nor in the publish queue.
     fn review_delayed(&self, engine: &Engine);
 }
 

@@ -76,7 +76,7 @@ impl Drop for Engine {
         if cfg!(hydracache_shuttle) && std::thread::panicking() {
             return;
         }
-        self.publish_lagging_at_end();
+        self.publish_delayed_at_end();
         if let Some(version_table) = self.version_table.get() {
             version_table.close(|| self.validity.next_seq());
         }

@@ -60,6 +60,16 @@ impl Announcement {
             message.extend(engine.announcer().and_then(|announcer| announcer.closing(&engine, id)));
         }
     }
+
+    /// The same for a message with one invalidation.
+    pub(super) fn close_after(&mut self, cache: &Engine, what: CacheInvalidation) -> CacheInvalidation {
+        if self.0.is_empty() {
+            return what;
+        }
+        let mut message = vec![what];
+        self.close_in(cache, &mut message);
+        CacheInvalidation::Batch(message)
+    }
 }
 
 impl Drop for Announcement {

@@ -12,6 +12,9 @@ use crate::engine::{Delayed, Engine, Initiator};
 use crate::entry::Entry;
 use crate::invalidation::CacheInvalidation;
 
+/// With more delayed invalidations, their announcement is left as it is. Writes wait while it is replaced.
+const MAX_REVIEWED: usize = 1000;
+
 impl Engine {
     /// Invalidates a target at most `within` nanoseconds from now.
     pub(crate) fn invalidate_within(self: &Arc<Self>, what: &CacheInvalidation, within: u64) {
@@ -58,7 +61,7 @@ impl Engine {
     /// Sends all delayed invalidations now, because the process may exit before they are due. Writes in doubt
     /// are still repeated at their time.
     pub(crate) fn send_delayed_early(&self) {
-        let sending = self.turn_to_send();
+        let _sending = self.turn_to_send();
         if !planted(PlantedBug::DrainLeavesPending) {
             self.send_lagging_early();
         }
@@ -66,7 +69,6 @@ impl Engine {
         if self.remote().is_some() {
             self.send_delayed(&self.in_doubt_writes.all_early());
         }
-        drop(sending);
         if let Some(announcer) = self.announcer() {
             announcer.review_delayed(self);
         }
@@ -81,14 +83,25 @@ impl Engine {
         self.send_delayed(&pending);
     }
 
-    /// For a cache that is dropped. Its memory needs no invalidation.
-    pub(in crate::engine) fn publish_lagging_at_end(&self) {
-        if self.lagging.is_empty() {
+    /// [`send_delayed_early`](Self::send_delayed_early) for a cache that is dropped. Its memory needs no
+    /// invalidation.
+    pub(in crate::engine) fn publish_delayed_at_end(&self) {
+        if self.lagging.is_empty() && self.announcer().is_none() {
             return;
         }
         let Taken { pending, repeats } = self.lagging.take_all();
-        self.publish_change(CacheInvalidation::Batch([pending, repeats].concat()));
-        if let Some(announcer) = self.announcer() {
+        let all = [pending, repeats, self.in_doubt_writes.all_early()].concat();
+        if !all.is_empty() {
+            self.publish_change(CacheInvalidation::Batch(all));
+        }
+        self.review_delayed();
+    }
+
+    /// Stops announcing the delayed invalidations that were sent, unless some are being sent just now.
+    pub(crate) fn review_delayed(&self) {
+        if let Some(announcer) = self.announcer()
+            && let Some(_sending) = self.in_doubt_writes.sending.try_lock()
+        {
             announcer.review_delayed(self);
         }
     }
@@ -103,13 +116,12 @@ impl Engine {
         let _ = catch_unwind(AssertUnwindSafe(|| self.invalidate_all(all, Initiator::Sweep).fire()));
     }
 
-    /// Visits the delayed invalidations that other processes should know of. `None` while some are being
-    /// sent, because those are neither here nor in the publish queue.
-    pub(crate) fn visit_delayed(&self, visit: &mut dyn FnMut(&CacheInvalidation, Delayed)) -> Option<()> {
-        let _sending = self.in_doubt_writes.sending.try_lock()?;
-        self.in_doubt_writes.visit_announced(|what| visit(what, Delayed::Repeat));
-        self.lagging.visit(|what| visit(what, Delayed::Lagging));
-        Some(())
+    /// The delayed invalidations that other processes should know of. `None` if they are many.
+    pub(crate) fn few_delayed(&self) -> Option<Vec<(CacheInvalidation, Delayed)>> {
+        let repeats =
+            self.in_doubt_writes.announced(MAX_REVIEWED).into_iter().map(|what| (what, Delayed::Repeat));
+        let lagging = self.lagging.some(MAX_REVIEWED).into_iter().map(|what| (what, Delayed::Lagging));
+        Some(Vec::from_iter(repeats.chain(lagging))).filter(|all| all.len() < MAX_REVIEWED)
     }
 
     /// Whether a target with `within` is going to invalidate an entry.

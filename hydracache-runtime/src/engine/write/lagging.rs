@@ -120,16 +120,14 @@ impl LaggingTargets {
         taken
     }
 
-    pub(super) fn visit(&self, visit: impl FnMut(&CacheInvalidation)) {
-        self.state.lock().batches.values().flat_map(|batch| &batch.targets).for_each(visit);
+    pub(super) fn some(&self, at_most: usize) -> Vec<CacheInvalidation> {
+        self.state.lock().batches.values().flat_map(|batch| &batch.targets).take(at_most).cloned().collect()
     }
 
     /// Whether a pending target is going to invalidate an entry.
     pub(super) fn reach(&self, key: &str, entry: &Entry) -> bool {
-        let mut targets = Vec::new();
-        self.visit(|what| targets.extend(Target::all_of(what)));
         let mut writes = Writes::NONE;
-        writes.add(&Write::begin(targets.into_iter()));
+        writes.add(&Write::begin(self.some(usize::MAX).iter().flat_map(Target::all_of)));
         writes.reach_entry(key.into(), entry)
     }
 }

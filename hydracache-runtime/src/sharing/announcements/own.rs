@@ -128,7 +128,9 @@ impl OwnWrites {
         for target in self.open.values().flat_map(|write| write.lagging.all()) {
             targets.add_first_segment(&target.what);
         }
-        engine.visit_delayed(&mut |what, why| add_delayed(&mut targets, announceable(engine, what), why))?;
+        for (what, why) in engine.few_delayed()? {
+            add_delayed(&mut targets, announceable(engine, &what), why);
+        }
         if self.targets_of(former)?.iter().all(|target| targets.all().contains(target)) {
             return None;
         }

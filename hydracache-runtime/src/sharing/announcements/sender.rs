@@ -54,7 +54,7 @@ impl Sender {
     }
 
     pub(super) fn renew(&self, engine: &Engine) {
-        self.review_delayed(engine);
+        engine.review_delayed();
         if !planted(PlantedBug::AnnouncementIsNotRenewed) {
             self.sending(engine, OwnWrites::renew);
         }

@@ -22,7 +22,7 @@ use crate::sharing::announcements::{
     Announcements, INTERVAL, Notice, OpenTarget, invalidate_here, random_pause, reach, read_targets, repair,
 };
 use crate::sharing::bus_worker::with_engine;
-use crate::sharing::tier_storage::{StoredWrite, TierRead};
+use crate::sharing::tier_storage::{OpenWrites, StoredWrite, TierRead};
 
 /// For how long a list counts as current, besides the time of its calls. No lease of a write is shorter.
 const MAX_AGE: Duration = Duration::from_secs(2);
@@ -137,14 +137,28 @@ impl WriteList {
 
     async fn read(tier: &SecondTier) -> CacheResult<Listed> {
         let (began, since) = (Instant::now(), next_id());
-        let name = tier.names.writes();
         let writes = match tier.config.tier.open_writes() {
             None => Vec::new(),
-            // Its files say nothing about the health of a local tier, and its values stay usable without them.
-            Some(stored) if tier.is_local() => stored.list(&name).await.unwrap_or_default(),
-            Some(stored) => tier.call(stored.list(&name)).await?,
+            // Its values stay usable without these files.
+            Some(stored) if tier.is_local() => Self::read_from(tier, stored).await.unwrap_or_default(),
+            Some(stored) => Self::read_from(tier, stored).await?,
         };
         Ok(Listed { began, since, writes })
+    }
+
+    /// Each of the two round trips has the whole timeout.
+    async fn read_from(tier: &SecondTier, stored: &dyn OpenWrites) -> CacheResult<Vec<(StoredWrite, bool)>> {
+        /// These files say nothing about the health of a local tier.
+        async fn call<T>(tier: &SecondTier, call: impl Future<Output = CacheResult<T>>) -> CacheResult<T> {
+            if tier.is_local() { call.await } else { tier.call(call).await }
+        }
+        let name = tier.names.writes();
+        let writes = call(tier, stored.list(&name)).await?;
+        if writes.is_empty() {
+            return Ok(Vec::new());
+        }
+        let ids: Vec<_> = writes.iter().map(|(id, _)| *id).collect();
+        Ok(writes.into_iter().zip(call(tier, stored.have_expired(&name, &ids)).await?).collect())
     }
 
     /// Repairs the writes that have expired.

@@ -20,8 +20,11 @@ pub trait OpenWrites: Send + Sync {
     /// Removes writes, also unknown ones.
     async fn close(&self, list: &str, ids: &[u64]) -> CacheResult<()>;
 
-    /// All writes, each with whether its lease has ended. One that closes during the call has not expired.
-    async fn list(&self, list: &str) -> CacheResult<Vec<(StoredWrite, bool)>>;
+    /// All writes.
+    async fn list(&self, list: &str) -> CacheResult<Vec<StoredWrite>>;
+
+    /// For each of these writes, whether its lease has ended. One that has just closed has not expired.
+    async fn have_expired(&self, list: &str, ids: &[u64]) -> CacheResult<Vec<bool>>;
 
     /// All writes, and after them the markers as in [`Tier::read`](super::Tier::read), in one round trip.
     async fn list_and_read(

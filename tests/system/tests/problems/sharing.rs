@@ -2,6 +2,9 @@
 
 use std::sync::atomic::{AtomicU8, Ordering::SeqCst};
 
+use hydracache::bus::{
+    CacheInvalidation, CacheInvalidationBus as _, CacheInvalidationMessage, InMemoryInvalidationBus,
+};
 use hydracache::cluster::ClusterControlPlane as _;
 use hydracache::prelude::*;
 use hydracache::testing::{InMemoryTier, ManualClock};
@@ -26,6 +29,23 @@ async fn run(cache: LocalBuilder, calls: impl Future) -> Runtime {
     runtime.scope(calls).await;
     runtime.default_cache().drain(60 * SECOND).await.unwrap();
     runtime
+}
+
+/// Another process opens a write, and never closes it.
+pub(crate) async fn silent_writer(cured: bool) -> Runtime {
+    let (bus, clock) = (InMemoryInvalidationBus::default(), ManualClock::new());
+    let reader = built(local().invalidation_bus(bus.clone()).clock(clock.clone()));
+    let notices = ["%pause:o:0000000000000001:12000:e:t:user:7", "%pause:c:0000000000000001", "fence"];
+    let mut events = reader.default_cache().subscribe_tag("fence");
+    for tag in notices.into_iter().filter(|tag| cured || !tag.starts_with("%pause:c")) {
+        let what = CacheInvalidation::Tag(tag.to_owned());
+        bus.publish(CacheInvalidationMessage::unsequenced("writer", what)).await.unwrap();
+    }
+    while events.recv().await.unwrap().tag() != Some("fence") {}
+    clock.advance(15 * SECOND);
+    let is_listed = || reader.problems().iter().any(|line| line.contains("fell silent"));
+    test_tools::wait::until("the write is repaired", async || cured || is_listed()).await;
+    reader
 }
 
 pub(crate) async fn long_list(cured: bool) -> Runtime {

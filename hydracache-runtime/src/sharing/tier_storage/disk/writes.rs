@@ -4,9 +4,10 @@
 //! length of its targets (8), the targets, and a checksum of all that (8). It is changed in place, and never
 //! synced.
 
-use std::fs::{self, File};
+use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
 use async_trait::async_trait;
@@ -44,11 +45,23 @@ impl OpenWrites for DiskTier {
             .reported(ids.iter().try_for_each(|id| remove(&files.root.path.join(name_of(list, *id)))))
     }
 
-    /// It creates no folder, and reads none that the tier has refused.
-    async fn list(&self, list: &str) -> CacheResult<Vec<(StoredWrite, bool)>> {
+    /// It creates no folder, and reads none that the tier refuses.
+    async fn list(&self, list: &str) -> CacheResult<Vec<StoredWrite>> {
         let folder = self.folder()?;
-        let Some(files) = folder.open_files() else { return Ok(Vec::new()) };
-        folder.problems.reported(read_all(&files.root, list))
+        // Another process may have created the folder since this one has started.
+        let root = folder.open_files().map(|files| Arc::clone(&files.root));
+        let Some(root) = root.or_else(|| Root::open(&folder.path).ok().map(Arc::new)) else {
+            return Ok(Vec::new());
+        };
+        folder.problems.reported(read_all(&root, list))
+    }
+
+    async fn have_expired(&self, list: &str, ids: &[u64]) -> CacheResult<Vec<bool>> {
+        let folder = self.folder()?;
+        let has_expired = |id: &u64| {
+            Ok(read_one(&folder.path.join(name_of(list, *id)))?.is_some_and(|(_, has_expired)| has_expired))
+        };
+        folder.problems.reported(ids.iter().map(has_expired).collect())
     }
 
     async fn list_and_read(
@@ -59,7 +72,7 @@ impl OpenWrites for DiskTier {
         let folder = self.folder()?;
         let both = async {
             let writes = read_all(&folder.files_in_place().await?.root, list)?;
-            Ok((writes.into_iter().map(|(write, _)| write).collect(), folder.read(None, markers).await?))
+            Ok((writes, folder.read(None, markers).await?))
         };
         folder.problems.reported(both.await)
     }
@@ -88,29 +101,29 @@ fn store(root: &Root, list: &str, (id, targets): &StoredWrite, lease: Duration) 
     write_at(&NamedFile::open_or_create(root, &name_of(list, *id), Access::Write)?.file, &bytes, 0)
 }
 
-fn read_all(root: &Root, list: &str) -> io::Result<Vec<(StoredWrite, bool)>> {
+fn read_all(root: &Root, list: &str) -> io::Result<Vec<StoredWrite>> {
     let start = start_of_names(list);
     let id_of = |path: &Path| u64::from_str_radix(path.file_name()?.to_str()?.strip_prefix(&start)?, 16).ok();
     let mut all = Vec::new();
     for entry in if_present(fs::read_dir(root.path.join(FOLDER)))?.into_iter().flatten() {
         let path: PathBuf = entry?.path();
         if let Some(id) = id_of(&path)
-            && let Some(file) = if_present(open(&path, Access::Read))?
-            && let Some((targets, has_expired)) = read_one(&file)?
+            && let Some((targets, _)) = read_one(&path)?
         {
-            all.push(((id, targets), has_expired));
+            all.push((id, targets));
         }
     }
     Ok(all)
 }
 
 /// The targets, and whether their lease has ended. No targets stand for all values. `None` for a file that is
-/// just being created, because its write has not begun.
-fn read_one(file: &File) -> io::Result<Option<(Vec<u8>, bool)>> {
+/// gone, or just being created, so that its write has not begun.
+fn read_one(path: &Path) -> io::Result<Option<(Vec<u8>, bool)>> {
+    let Some(file) = if_present(open(path, Access::Read))? else { return Ok(None) };
     // A read can overlap a change, and then sees a part of each.
     for _ in 0..3 {
         let mut bytes = vec![0; usize::try_from(file.metadata()?.len().min(MAX_BYTES)).unwrap_or_default()];
-        read_at(file, &mut bytes, 0)?;
+        read_at(&file, &mut bytes, 0)?;
         if let Some(write) = parse(&bytes) {
             return Ok(Some(write));
         }
