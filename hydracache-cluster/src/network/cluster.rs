@@ -197,6 +197,9 @@ impl HydraCluster {
     /// [`Backend`](hydracache_runtime::ErrorKind::Backend) if the cluster has no leader, or no other node can
     /// take the vote. The node goes on voting then.
     pub async fn decommission(&self) -> CacheResult<()> {
+        let drained = drain_node(self);
+        // Without a leader, the next step fails and says so.
+        let _ = self.loads.runtime.spawn(async { timeout(SIGN_OFF, drained).await }).await;
         self.inputs.send(Input::Leave)?;
         self.wait_for(|registry| registry.node_of(self.shared.process).is_none(), "remove").await?;
         if !self.hand_over(CHANGE).await {
@@ -213,8 +216,9 @@ impl HydraCluster {
     async fn sign_off(&self) -> bool {
         let (shared, inputs, behind) =
             (Arc::clone(&self.shared), self.inputs.clone(), Arc::clone(&self.buses_behind));
+        let drained = drain_node(self);
         let signed_off = async move {
-            drain_node(&shared.node_id).await;
+            drained.await;
             let (mut was_idle, mut has_asked) = (false, false);
             loop {
                 // Twice, because a bus is also idle for a moment between two messages.

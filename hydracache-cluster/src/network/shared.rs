@@ -63,4 +63,8 @@ impl ClusterLease for Shared {
         let now = clock::now();
         self.gate.has_lease(now) || self.serves_stale(now)
     }
+
+    fn is_current(&self) -> bool {
+        self.gate.has_lease(clock::now())
+    }
 }

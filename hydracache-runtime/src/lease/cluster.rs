@@ -20,4 +20,10 @@ pub trait ClusterLease: fmt::Debug + Send + Sync + 'static {
     /// Read an exact clock that also counts while the computer sleeps. A cached or coarse time is not enough:
     /// a process that continues after a pause would believe in its old lease.
     fn is_valid(&self) -> bool;
+
+    /// Whether the node has all confirmed invalidations. A node that serves stale values does not.
+    #[doc(hidden)]
+    fn is_current(&self) -> bool {
+        self.is_valid()
+    }
 }

@@ -192,6 +192,7 @@ const SPEED: &[Job] = &[
     timed("the wait for a load that hangs in another process", "redis", &["is_passed_when_it_is_overdue"]),
     timed("the exit of a job that is still connecting", "redis", &["short_jobs::"]),
     timed("the stop of a node that is still joining", "network", &["a_node_that_stops_while_it_joins"]),
+    timed("the reloads after a death", "announcements", &["each_of_twenty_receivers"]),
     timed("the report of a lost voter", "several_processes", &["the_others_name_a_voter"]),
     timed("hits while pods roll and scale", "kubernetes", &["_rolls", "_scales"]),
     timed("a relay with many rows", "feeds", &["many_rows_in_a_short_time"]),

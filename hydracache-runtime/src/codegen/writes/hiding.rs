@@ -1,6 +1,7 @@
 //! [`Hiding`]: the window of a write attribute, which is not open while the write waits for its announcement.
 //!
 //! A write that waits has done nothing yet. Hiding its targets for that round trip would only cost loads.
+//! That assumes that a macro between two attributes writes nothing itself.
 
 use std::sync::{OnceLock, Weak};
 

@@ -38,9 +38,9 @@ impl Engine {
         if let Some(announcer) = self.announcer() {
             announcer.add_delayed(self, what, Delayed::Lagging);
         }
-        if is_full {
-            // The caller may be a value that is dropped while its thread sends, so it must not wait.
-            let _sending = self.in_doubt_writes.sending.try_lock();
+        // The caller may be a value that is dropped while its thread sends, so it must not wait. The next
+        // write tries again.
+        if is_full && let Some(_sending) = self.in_doubt_writes.sending.try_lock() {
             self.send_lagging_early();
         }
     }

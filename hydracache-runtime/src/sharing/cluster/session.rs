@@ -55,6 +55,10 @@ impl ClusterLease for LeaseOnceJoined {
     fn is_valid(&self) -> bool {
         self.session.has_joined() && self.lease.as_ref().is_none_or(|lease| lease.is_valid())
     }
+
+    fn is_current(&self) -> bool {
+        self.session.has_joined() && self.lease.as_ref().is_none_or(|lease| lease.is_current())
+    }
 }
 
 impl Session {
@@ -76,6 +80,10 @@ impl Session {
     }
 
     /// How functions run at the owners of their keys, if the cluster can do that.
+    pub(crate) fn is_of(&self, node: &dyn ClusterControlPlane) -> bool {
+        std::ptr::addr_eq(Arc::as_ptr(&self.control_plane), node)
+    }
+
     pub(crate) fn loads(&self) -> Option<&Arc<dyn ClusterLoads>> {
         self.loads.as_ref()
     }

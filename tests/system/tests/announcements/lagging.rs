@@ -209,7 +209,7 @@ fn beyond_ten_thousand_pending_targets_all_are_sent_early() {
     with_ranking(HydraCache::local(), |forum, _, is_current| {
         (0..1_000).for_each(|id| _ = vote(forum, id));
         assert!(!is_current());
-        assert!((1_000..=10_000).any(|id| vote(forum, id) > 0 && is_current()));
+        assert!((1_000..=10_100).any(|id| vote(forum, id) > 0 && is_current()));
     });
 }
 

@@ -14,7 +14,7 @@ use crate::{HUNG, SECOND, alone, holds_within};
 
 fn on_wire(cache: impl FnOnce(LocalBuilder) -> LocalBuilder, test: impl AsyncFnOnce(&Wire, &Runtime)) {
     alone(async || {
-        let (wire, folder) = (Wire::default(), tempfile::tempdir().unwrap());
+        let (wire, folder) = (Wire::with_batches(), tempfile::tempdir().unwrap());
         Rows(folder.path().to_owned()).use_here();
         let runtime = Runtime::builder().cache(cache(wire.port().cache())).build().unwrap();
         within("the test", test(&wire, &runtime)).await;
@@ -59,7 +59,7 @@ fn the_option_and_the_setting_save_that_message() {
     };
     on_wire(|cache| cache.announce_writes(false), without);
     alone(async || {
-        let wire = Wire::default();
+        let wire = Wire::with_batches();
         let config = serde_json::json!({"caches": {"default": {"announce_writes": false}}});
         let config: HydraCacheConfig = serde_json::from_value(config).unwrap();
         without(&wire, &Runtime::builder().cache(wire.port().cache()).config(config).build().unwrap()).await;
@@ -121,7 +121,7 @@ fn an_intent_closes_in_the_message_of_its_key() {
 #[test]
 fn a_dropped_cache_repeats_its_failed_write_and_closes_it() {
     alone(async || {
-        let wire = Wire::default();
+        let wire = Wire::with_batches();
         let cache = wire.port().cache().build();
         drop(cache.write_intent("key").unwrap());
         drop(cache);

@@ -21,6 +21,8 @@ use crate::HUNG;
 pub(crate) struct Wire {
     pub(crate) clock: ManualClock,
     state: watch::Sender<State>,
+    /// By default, each target is a message of its own.
+    max_batch_bytes: Option<usize>,
 }
 
 #[derive(Debug, Default)]
@@ -53,6 +55,10 @@ impl PortState {
 pub(crate) struct Port(Wire, usize);
 
 impl Wire {
+    pub(crate) fn with_batches() -> Self {
+        Self { max_batch_bytes: Some(1 << 16), ..Self::default() }
+    }
+
     pub(crate) fn port(&self) -> Port {
         self.state.send_modify(|state| {
             state.ports.push(PortState { applied: state.messages.len(), ..PortState::default() });
@@ -60,9 +66,11 @@ impl Wire {
         Port(self.clone(), self.state.borrow().ports.len() - 1)
     }
 
-    /// The tags of each message so far.
+    /// The tags of each message so far, except for those that only report a position.
     pub(crate) fn messages(&self) -> Vec<Vec<String>> {
-        self.state.borrow().messages.iter().map(|message| tags_in(message.invalidation())).collect()
+        let state = self.state.borrow();
+        let all = state.messages.iter().map(CacheInvalidationMessage::invalidation);
+        all.filter(|what| **what != CacheInvalidation::Position).map(tags_in).collect()
     }
 
     pub(crate) fn open_writes(&self) -> usize {
@@ -121,8 +129,10 @@ impl Port {
 impl CacheInvalidationBus for Port {
     async fn publish(&self, message: CacheInvalidationMessage) -> CacheResult<()> {
         let Self(wire, at) = self;
-        wire.state.send_modify(|state| state.offered += 1);
-        wire.until(|state| !state.hangs).await;
+        if *message.invalidation() != CacheInvalidation::Position {
+            wire.state.send_modify(|state| state.offered += 1);
+            wire.until(|state| !state.hangs).await;
+        }
         wire.state.send_modify(|State { messages, ports, .. }| {
             let port = &mut ports[*at];
             if port.is_cut() {
@@ -139,6 +149,10 @@ impl CacheInvalidationBus for Port {
             messages.push(message);
         });
         Ok(())
+    }
+
+    fn max_batch_bytes(&self) -> Option<usize> {
+        self.0.max_batch_bytes
     }
 
     fn subscribe(&self) -> Box<dyn CacheInvalidationReceiver> {

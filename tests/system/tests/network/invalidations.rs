@@ -109,4 +109,8 @@ async fn a_node_can_serve_stale_values_while_it_is_alone() {
     assert!(a.cluster.status().answers_without_lease > 0);
     a.cache.remove("key").fire();
     assert_eq!(a.cache.get::<i32>("key").await.unwrap(), None, "its own invalidations count");
+    a.cache.get_or_insert_with("key", CacheOptions::new(), || async { 1 }).await.unwrap();
+    assert!(a.cache.contains_key("key").await);
+    a.cache.catch_up().await.unwrap();
+    assert!(!a.cache.contains_key("key").await, "a job must not read what the node may have missed");
 }

@@ -33,8 +33,8 @@ async fn run(cache: LocalBuilder, calls: impl Future) -> Runtime {
 
 /// Another process opens a write, and never closes it.
 pub(crate) async fn silent_writer(cured: bool) -> Runtime {
-    let (bus, clock) = (InMemoryInvalidationBus::default(), ManualClock::new());
-    let reader = built(local().invalidation_bus(bus.clone()).clock(clock.clone()));
+    let (bus, clock) = (std::sync::Arc::new(InMemoryInvalidationBus::default()), ManualClock::new());
+    let reader = built(local().shared_invalidation_bus(bus.clone()).clock(clock.clone()));
     let notices = ["%pause:o:0000000000000001:12000:e:t:user:7", "%pause:c:0000000000000001", "fence"];
     let mut events = reader.default_cache().subscribe_tag("fence");
     for tag in notices.into_iter().filter(|tag| cured || !tag.starts_with("%pause:c")) {
