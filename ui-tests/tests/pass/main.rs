@@ -120,6 +120,7 @@ pub mod invalidates {
     pub mod targets_behind_locks;
     pub mod targets_of_all_kinds;
     pub mod targets_outside_statics;
+    pub mod within;
 }
 
 pub mod key_segment {

@@ -206,4 +206,28 @@ mod unknown_key_like_none {
     }
 }
 
+mod within_is_not_a_duration {
+    #[hydracache::invalidates(tags = ["users"], within = "soon")]
+    fn save() {}
+}
+
+mod within_lacks_a_unit {
+    #[hydracache::invalidates(tags = ["users"], within = 10)]
+    fn save() {}
+}
+
+mod within_is_a_closure {
+    #[hydracache::invalidates(tags = ["users"], within = |lag| *lag)]
+    fn save() -> std::time::Duration {
+        std::time::Duration::ZERO
+    }
+}
+
+mod within_uses_the_result {
+    #[hydracache::invalidates(tags = ["users"], within = *result)]
+    fn save() -> std::time::Duration {
+        std::time::Duration::ZERO
+    }
+}
+
 fn main() {}

@@ -23,4 +23,11 @@ mod returns_result_and_is_a_struct {
     }
 }
 
+mod within_of_another_type {
+    #[hydracache::invalidates(tags = ["users"], within = seconds)]
+    fn save(seconds: u64) -> u64 {
+        seconds
+    }
+}
+
 fn main() {}

@@ -27,4 +27,11 @@ mod above_another_attribute {
     }
 }
 
+mod with_within {
+    #[hydracache::invalidates(tags = ["users"], within = "10s", unconfirmed = "fail")]
+    async fn save() -> Result<(), Box<dyn std::error::Error>> {
+        Ok(())
+    }
+}
+
 fn main() {}
