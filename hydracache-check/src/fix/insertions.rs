@@ -109,8 +109,8 @@ fn at_option(program: &Program, write: FunctionId) -> Option<String> {
     }
 }
 
-/// Another option, such as `when` or `cache`, could keep a new tag from being invalidated. `new_row` is what
-/// the new tags need.
+/// Another option, such as `when` or `cache`, could keep a new tag from being invalidated, and `within` would
+/// let it lag. `new_row` is what the new tags need.
 fn takes_more_tags(attribute: &Attribute, needed: &[String], new_row: Option<&str>) -> bool {
     let (tags, others): (Vec<_>, Vec<_>) =
         options(attribute).into_iter().partition(|option| is_named(option, "tags"));

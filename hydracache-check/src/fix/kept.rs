@@ -3,6 +3,7 @@
 //! `prune` keeps:
 //!
 //! - an `#[invalidates]` with a target or an option, and a read that also has tags by hand;
+//! - all attributes of a function with `within`;
 //! - an attribute that answers a question. It answers only for the statements that it covers;
 //! - the tags of a function without a known query, with anything that is not understood or not followed, with
 //!   a write that the fix mode leaves to the user, or under `allow_read`, `allow_write`, `allow_pair` or

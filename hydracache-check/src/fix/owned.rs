@@ -62,6 +62,10 @@ impl Owned {
         if function.body.stmts.is_empty() || !program.has_attribute(id) {
             return None;
         }
+        // The user has chosen which tags lag. Written anew, they would all be exact.
+        if function.has_lagging_targets() {
+            return None;
+        }
         let mut owned = Self::default();
         for attribute in
             function.invalidates_attributes().filter(|own| is_unconditional(own) && !has_comment(own))

@@ -119,7 +119,10 @@ impl<'a> Refusals<'a> {
     fn question(&self, finding: &Finding) -> Option<Refusal> {
         let write = finding.function;
         let mut doubts = self.program.effects[write].doubts();
-        if finding.is_counter() && !self.is_answered(finding) {
+        // The new tag would be exact, and cost the hits that `within` is there to keep.
+        let adds_to_lagging =
+            finding.written.changes_write() && self.program.source.functions[write].has_lagging_targets();
+        if finding.is_counter() && (adds_to_lagging || !self.is_answered(finding)) {
             Some(Refusal::Counter)
         } else if self.program.has_attribute(write) {
             None

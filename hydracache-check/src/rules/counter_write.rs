@@ -9,12 +9,10 @@ use crate::comparison::Finding;
 use crate::model::effects::Kind;
 
 /// `update posts set views = views + 1`
-pub(crate) fn question(run: &Run, finding: &Finding) -> [String; 2] {
-    [
-        "this is a counter or a time. If it changes with each read, an invalidation leaves no hits [counter_write]".to_owned(),
-        format!("fix, if it may lag: {}", exception(run, finding)),
-    ]
-}
+pub(crate) const REASON: &str = "this is a counter or a time. If it changes with each read, an invalidation leaves no hits [counter_write]";
+
+/// The option that lets the advised attribute lag.
+pub(crate) const WITHIN: &str = r#"within = "10s""#;
 
 /// The exception, and a `ttl` for each read that would otherwise never catch up.
 pub(crate) fn exception(run: &Run, finding: &Finding) -> String {

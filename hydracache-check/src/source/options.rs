@@ -62,6 +62,10 @@ pub(crate) fn is_new_row(option: &[TokenTree]) -> bool {
     matches!(option.first(), Some(TokenTree::Ident(word)) if word == "new_row")
 }
 
+pub(crate) fn is_within(option: &[TokenTree]) -> bool {
+    is_named(option, "within")
+}
+
 /// For an option of a read.
 pub(crate) fn has_tags(option: &[TokenTree]) -> bool {
     is_named(option, "tags") || is_loop(option)

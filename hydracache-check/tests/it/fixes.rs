@@ -115,11 +115,13 @@ fn with_boats(code: &str) -> String {
 }
 
 #[test]
-fn a_counter_gets_a_question_with_both_answers() {
+fn a_counter_gets_a_question_with_all_answers() {
     assert_contains(
         &with_boats(r#"fn f() { query("update boats set views = views + 1, seen_at = now()"); }"#),
         r#"
-  fix, if it may lag: add `.allow_column("boats.seen_at", "why").allow_column("boats.views", "why")` to the check, and a `ttl` to `boat`
+  fix, if it may lag: add `#[hydracache::invalidates(tags = ["boats.rows"], within = "10s")]` to `f`
+    and add `"boats.rows"` to the tags of `boat`
+  or, if it may lag until the `ttl`: add `.allow_column("boats.seen_at", "why").allow_column("boats.views", "why")` to the check, and a `ttl` to `boat`
   or, if it must be exact: add `#[hydracache::invalidates(tags = ["boats.rows"])]` to `f`
     and add `"boats.rows"` to the tags of `boat`"#,
     );

@@ -11,6 +11,7 @@ mod explaining;
 mod fixes;
 mod handed_on;
 mod ids;
+mod lagging;
 mod layers;
 mod layouts;
 mod lending;

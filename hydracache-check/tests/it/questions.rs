@@ -128,7 +128,8 @@ fn the_first_run_asks_what_the_next_would_with_the_new_lines() {
     let question = format!(
         r#"boats.rs:{}: `view` updates `boats.views`, but does not invalidate `boat` [missing_invalidation]
   this is a counter or a time. If it changes with each read, an invalidation leaves no hits [counter_write]
-  fix, if it may lag: add `.allow_column("boats.views", "why")` to the check, and a `ttl` to `boat`
+  fix, if it may lag: add `#[hydracache::invalidates(tags = ["boats.id:{{id}}"], within = "10s")]` to `view`
+  or, if it may lag until the `ttl`: add `.allow_column("boats.views", "why")` to the check, and a `ttl` to `boat`
   or, if it must be exact: add `#[hydracache::invalidates(tags = ["boats.id:{{id}}"])]` to `view`
 if a stale value"#,
         line_of("fn view")

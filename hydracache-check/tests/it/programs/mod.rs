@@ -26,6 +26,7 @@ mod nested;
 mod offers;
 mod ovens;
 mod pens;
+pub(crate) mod polls;
 mod released;
 mod shelf;
 mod songs;
