@@ -226,7 +226,8 @@ fn each_of_twenty_receivers_reloads_at_most_three_times_after_a_death() {
             site.rows.commit(7);
             drop(writer);
             let (before, mut last_stale) = (misses(), Instant::now());
-            // The last receiver looks at its open writes a second after the first, and repairs a second later.
+            // The last receiver looks at its open writes a second after the first, and repairs a second
+            // later.
             until("all repairs are over", async || {
                 for one in &all {
                     if one.scope(balance(7)).await == 0 {
@@ -237,8 +238,8 @@ fn each_of_twenty_receivers_reloads_at_most_three_times_after_a_death() {
             })
             .await;
             let reloads: Vec<_> = misses().iter().zip(before).map(|(now, before)| now - before).collect();
-            // A receiver repairs too if it looks before the first repair has reached it. On a busy machine, that
-            // takes longer.
+            // A receiver repairs too if it looks before the first repair has reached it. On a busy machine,
+            // that takes longer.
             let most = if speed::is_checked() { 3 } else { 10 };
             assert!(reloads.iter().all(|count| (1..=most).contains(count)), "{place:?}: {reloads:?}");
         });
