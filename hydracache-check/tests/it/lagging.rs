@@ -56,6 +56,18 @@ fn the_first_fix_for_a_counter_works() {
 }
 
 #[test]
+fn each_counter_of_a_column_gets_all_three_fixes() {
+    let counter = |name| {
+        format!(
+            r#"fn {name}(id: i64) {{ query("update polls set views = views + 1 where id = ?").bind(id).execute(); }}"#
+        )
+    };
+    let text = [POLLS, &counter("open"), &counter("share")].join("\n");
+    let report = Checkout::of("polls", &text, &[]).fix().unwrap_err();
+    assert_eq!(report.matches(&format!("fix, if it may lag: add `{OF_VIEW}`")).count(), 2, "{report}");
+}
+
+#[test]
 fn a_new_tag_goes_into_an_exact_attribute() {
     let read = (SPARE_QUERY, "select 1 from ballots where poll = ?");
     let delete = ("update polls set title = 'a' where id = ?", "delete from ballots where poll = ?");
@@ -81,7 +93,7 @@ fn a_lagging_counter_gets_no_exact_tag_without_a_question() {
     let copy = copy(&[read]);
     let report = copy.fix().unwrap_err();
     assert_contains(&report, r#"invalidates(tags = ["polls.rows"], within = "10s")]` to `view`"#);
-    assert_contains(&report, "\n    and remove `within` from `view`\n");
+    assert!(!report.contains("without `within`"), "the new attribute makes the read exact: {report}");
     assert_eq!(copy.linked_text(), edited(&[read]));
 }
 
@@ -89,10 +101,9 @@ fn a_lagging_counter_gets_no_exact_tag_without_a_question() {
 fn a_new_read_gets_the_tag_that_a_lagging_counter_has() {
     let read = (SPARE_QUERY, "select views from polls where id = ?");
     let copy = copy(&[read]);
-    assert_contains(
-        &copy.check().unwrap_err(),
-        r#"fix, if it may lag: add `"polls.id:{id}"` to the tags of `spare`"#,
-    );
+    let report = copy.check().unwrap_err();
+    assert_contains(&report, r#"fix, if it may lag: add `"polls.id:{id}"` to the tags of `spare`"#);
+    assert_contains(&report, "and in `view`, move the tags of these reads to an attribute without `within`");
     copy.fix().unwrap_err();
     assert_eq!(copy.linked_text(), edited(&[read, ("#[cached]", r#"#[cached(tags = ["polls.id:{id}"])]"#)]));
 }

@@ -198,8 +198,12 @@ impl HydraCluster {
     /// take the vote. The node goes on voting then.
     pub async fn decommission(&self) -> CacheResult<()> {
         let drained = drain_node(self);
-        // Without a leader, the next step fails and says so.
-        let _ = self.loads.runtime.spawn(async { timeout(SIGN_OFF, drained).await }).await;
+        if !self.loads.runtime.spawn(async { timeout(CHANGE, drained).await.is_ok() }).await.unwrap_or(false)
+        {
+            return Err(CacheError::Backend(
+                "the cluster has not confirmed the last invalidations of this node; try again when it has a leader",
+            ));
+        }
         self.inputs.send(Input::Leave)?;
         self.wait_for(|registry| registry.node_of(self.shared.process).is_none(), "remove").await?;
         if !self.hand_over(CHANGE).await {

@@ -11,7 +11,7 @@ pub(super) const SECTION: &str = "\n=== ";
 const ADVICE: [&str; 4] = ["fix:", "fix, ", "or, ", "and "];
 
 /// How the advice begins that allows a stale counter.
-const MAY_LAG: [&str; 2] = ["fix, if it may lag:", "or, if it may lag until"];
+const MAY_LAG: [&str; 2] = ["fix, if it may lag", "or, if it may lag until"];
 
 #[derive(Debug, Default)]
 pub(super) struct Mistake {

@@ -217,7 +217,7 @@ impl HydraClusterBuilder {
     ///
     /// They may then return values that other nodes have invalidated since. Without it, they load every value
     /// from the source, which can be too much for the source if all nodes do it at once. Invalidations of
-    /// this node take effect here at once in both cases.
+    /// this node take effect here at once in both cases, and `catch_up` flushes its caches.
     /// [`NodeStatus::answers_without_lease`](crate::NodeStatus::answers_without_lease) counts these answers.
     pub fn serve_stale(mut self, limit: Duration) -> Self {
         self.serve_stale = limit;

@@ -41,8 +41,7 @@ use event_listener::Event;
 
 use self::found::FoundWrites;
 use self::heard::HeardWrites;
-use super::bus_worker::{Link, with_engine};
-use super::tier_protocol::listed_writes_reach;
+use super::bus_worker::{Link, NoticeListener, with_engine};
 use super::{Sharing, link};
 use crate::base::fault_injection::{PlantedBug, planted};
 use crate::base::ids::next_id;
@@ -57,7 +56,7 @@ use crate::lease::random_number;
 
 pub(super) use format::{Notice, OpenTarget, read_targets};
 pub(super) use repair::invalidate_here;
-pub(super) use sender::Sender;
+pub(super) use sender::{ListKeeper, Sender};
 
 /// How often open writes are renewed, and checked for the end of their lease.
 pub(super) const INTERVAL: Duration = Duration::from_secs(1);
@@ -69,6 +68,8 @@ pub(super) struct Announcements {
     pub(super) sender: Option<Sender>,
     heard: PlainMutex<HeardWrites>,
     pub(super) found: FoundWrites,
+    /// The targets in the last list of a second tier, if the cache is audited.
+    pub(super) listed: PlainMutex<Vec<OpenTarget>>,
     /// Notified when there is a write to watch.
     activity: Arc<Event>,
 }
@@ -77,7 +78,8 @@ pub(super) struct Announcements {
 pub(crate) fn prepare(engine: &Engine, timeout: Option<Duration>, is_on_tier: bool) {
     let activity = Arc::new(Event::new());
     let sender = timeout.map(|timeout| Sender::new(engine, timeout, is_on_tier, Arc::clone(&activity)));
-    let all = Announcements { sender, heard: PlainMutex::default(), found: FoundWrites::default(), activity };
+    let (heard, found, listed) = Default::default();
+    let all = Announcements { sender, heard, found, listed, activity };
     let _ = Sharing::start(engine).announcements.set(Arc::new(all));
 }
 
@@ -126,11 +128,8 @@ pub(crate) fn catch_up_in_cluster(engine: &Engine) -> bool {
 /// Whether another process has announced a target that reaches an entry.
 pub(crate) fn is_announced(engine: &Engine, key: &str, entry: &Entry) -> bool {
     let Some(all) = Announcements::of(engine) else { return false };
-    let heard: Vec<_> = all.heard.lock().iter().flat_map(|(_, targets)| targets).cloned().collect();
-    reach(&heard, key, entry) || listed_writes_reach(engine, key, entry)
-}
-
-pub(super) fn reach(targets: &[OpenTarget], key: &str, entry: &Entry) -> bool {
+    let mut targets = all.listed.lock().clone();
+    targets.extend(all.heard.lock().iter().flat_map(|(_, targets)| targets).cloned());
     let mut writes = Writes::NONE;
     writes.add(&Write::begin(targets.iter().flat_map(|target| Target::all_of(&target.what))));
     writes.reach_entry(key.into(), entry)
@@ -155,26 +154,6 @@ impl Announcements {
 
     pub(super) fn is_own(&self, id: u64) -> bool {
         self.sender.as_ref().is_some_and(|sender| sender.is_own(id))
-    }
-
-    /// Takes a tag of a message, after the invalidations before it were applied.
-    pub(super) fn receive(&self, engine: &Engine, what: &CacheInvalidation) {
-        match Notice::read(what) {
-            Some(Notice::Open { id, lease, target }) if !self.is_own(id) => {
-                self.heard.lock().open(id, target, engine.now(), lease);
-                self.activity.notify(1);
-            }
-            Some(Notice::Close { id }) => {
-                self.heard.lock().close(id);
-                self.found.remove(id);
-            }
-            _ => {}
-        }
-    }
-
-    /// A close may be among them. The table stays, because its writes may commit after the flush.
-    pub(super) fn record_lost_messages(&self) {
-        self.heard.lock().record_lost_messages();
     }
 
     async fn watch(self: Arc<Self>, engine: Weak<Engine>, clock: Arc<dyn Clock>) {
@@ -233,6 +212,27 @@ impl Announcements {
                 repair::report(engine, &write.targets);
             }
         }
+    }
+}
+
+impl NoticeListener for Announcements {
+    fn receive(&self, engine: &Engine, what: &CacheInvalidation) {
+        match Notice::read(what) {
+            Some(Notice::Open { id, lease, target }) if !self.is_own(id) => {
+                self.heard.lock().open(id, target, engine.now(), lease);
+                self.activity.notify(1);
+            }
+            Some(Notice::Close { id }) => {
+                self.heard.lock().close(id);
+                self.found.remove(id);
+            }
+            _ => {}
+        }
+    }
+
+    /// A close may be among them. The table stays, because its writes may commit after the flush.
+    fn record_lost_messages(&self) {
+        self.heard.lock().record_lost_messages();
     }
 }
 

@@ -12,12 +12,23 @@ use crate::base::fault_injection::{PlantedBug, planted};
 use crate::base::sync::{Arc, PlainMutex};
 use crate::engine::{Announcer, Delayed, Engine, Reach, enable_announcements};
 use crate::invalidation::{CacheInvalidation, Ticket};
-use crate::sharing::link;
-use crate::sharing::tier_protocol::{connected_tier, has_tier_failed};
+use crate::sharing::{link, list_keeper};
 
 /// How much longer a lease is than the `abandoned_write_timeout`. The last renewal may be a second old when
 /// its writer dies, and the commit may land that timeout later.
 const MARGIN: Duration = Duration::from_secs(2);
+
+/// A second tier, which keeps the open writes itself.
+pub(in crate::sharing) trait ListKeeper {
+    /// Whether it is called on the thread of the write.
+    fn is_local(&self) -> bool;
+
+    /// Applies a message on this thread. Returns `false` if that must be queued instead.
+    fn change_now(&self, message: &CacheInvalidation) -> bool;
+
+    /// Whether its last call has failed.
+    fn has_failed(&self) -> bool;
+}
 
 #[derive(Debug)]
 pub(in crate::sharing) struct Sender {
@@ -63,7 +74,7 @@ impl Sender {
     /// Lets `work` send opens. They are queued under the lock of the table. A local tier gets them on this
     /// thread instead, after the lock is released, because it reads the table itself.
     fn sending<R>(&self, engine: &Engine, work: impl FnOnce(&mut OwnWrites, Outlet<'_>) -> R) -> R {
-        let local_tier = connected_tier(engine).filter(|tier| tier.is_local());
+        let local_tier = list_keeper(engine).filter(|tier| tier.is_local());
         let for_local_tier = Cell::new(None);
         let result = work(&mut self.own.lock(), &|tags| {
             if local_tier.is_none() {
@@ -84,8 +95,7 @@ impl Sender {
 /// Sends the close of a write, after all that is queued.
 pub(super) fn send_close(engine: &Engine, close: CacheInvalidation) {
     let Some(link) = link(engine) else { return };
-    let is_sent =
-        connected_tier(engine).is_some_and(|tier| !link.has_unpublished() && tier.change_now(&close));
+    let is_sent = list_keeper(engine).is_some_and(|tier| !link.has_unpublished() && tier.change_now(&close));
     if !is_sent {
         link.queue_close(close);
     }
@@ -120,7 +130,9 @@ impl Announcer for Sender {
 
     fn confirmation(&self, engine: &Engine, id: u64) -> Option<(Ticket, Duration)> {
         let message = self.own.lock().message_of(id)?;
-        if has_tier_failed(engine) || planted(PlantedBug::BodyBeforeAnnouncement) {
+        if list_keeper(engine).is_some_and(ListKeeper::has_failed)
+            || planted(PlantedBug::BodyBeforeAnnouncement)
+        {
             return None;
         }
         Some((link(engine)?.ticket_of_open(message, self.timeout)?, self.timeout))

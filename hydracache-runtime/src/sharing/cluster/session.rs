@@ -79,11 +79,11 @@ impl Session {
         }
     }
 
-    /// How functions run at the owners of their keys, if the cluster can do that.
     pub(crate) fn is_of(&self, node: &dyn ClusterControlPlane) -> bool {
         std::ptr::addr_eq(Arc::as_ptr(&self.control_plane), node)
     }
 
+    /// How functions run at the owners of their keys, if the cluster can do that.
     pub(crate) fn loads(&self) -> Option<&Arc<dyn ClusterLoads>> {
         self.loads.as_ref()
     }

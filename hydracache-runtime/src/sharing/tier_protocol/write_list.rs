@@ -6,7 +6,7 @@
 use std::sync::Weak;
 use std::time::Duration;
 
-use super::{SecondTier, connected_tier};
+use super::SecondTier;
 use crate::base::error::CacheResult;
 use crate::base::fault_injection::{PlantedBug, planted};
 use crate::base::ids::next_id;
@@ -15,11 +15,10 @@ use crate::base::sync::{Arc, PlainMutex};
 use crate::base::time::clock::Tick;
 use crate::base::time::sleep::{first_of, system_sleep};
 use crate::engine::Engine;
-use crate::entry::Entry;
 use crate::invalidation::CacheInvalidation;
 use crate::lease::ListLease;
 use crate::sharing::announcements::{
-    Announcements, INTERVAL, Notice, OpenTarget, invalidate_here, random_pause, reach, read_targets, repair,
+    Announcements, INTERVAL, ListKeeper, Notice, invalidate_here, random_pause, read_targets, repair,
 };
 use crate::sharing::bus_worker::with_engine;
 use crate::sharing::tier_storage::{OpenWrites, StoredWrite, TierRead};
@@ -36,8 +35,6 @@ pub(super) struct WriteList {
     changing: tokio::sync::Mutex<()>,
     /// The writes whose close has failed.
     unclosed: PlainMutex<Vec<u64>>,
-    /// The targets in the last list, if the cache is audited.
-    for_audit: PlainMutex<Vec<OpenTarget>>,
 }
 
 /// The list at one moment.
@@ -56,7 +53,6 @@ impl WriteList {
             reading: tokio::sync::Mutex::default(),
             changing: tokio::sync::Mutex::default(),
             unclosed: PlainMutex::default(),
-            for_audit: PlainMutex::default(),
         }
     }
 
@@ -163,7 +159,7 @@ impl WriteList {
 
     /// Repairs the writes that have expired.
     fn follow(&self, tier: &SecondTier, engine: &Engine, Listed { began, since, writes }: Listed) {
-        let Announcements { sender, found, .. } = &*self.announcements;
+        let Announcements { sender, found, listed, .. } = &*self.announcements;
         // After a longer call, the lease of a write that has closed meanwhile may have ended.
         let is_prompt = began.elapsed() < MAX_AGE;
         let mut open = Vec::new();
@@ -180,7 +176,7 @@ impl WriteList {
         }
         found.follow(since, open.iter().map(|(id, targets)| (*id, &**targets)));
         if engine.checker().is_some() {
-            *self.for_audit.lock() = open.into_iter().flat_map(|(_, targets)| targets).collect();
+            *listed.lock() = open.into_iter().flat_map(|(_, targets)| targets).collect();
         }
         let calls = if tier.is_local() { Duration::ZERO } else { tier.config.timeout.saturating_mul(2) };
         self.lease.renew(began, MAX_AGE.saturating_add(calls));
@@ -211,7 +207,16 @@ fn notices(message: &CacheInvalidation) -> impl Iterator<Item = (u64, bool)> {
     })
 }
 
-/// Whether a write of another process in the last list reaches an entry. Only an audited cache knows that.
-pub(in crate::sharing) fn listed_writes_reach(engine: &Engine, key: &str, entry: &Entry) -> bool {
-    connected_tier(engine).is_some_and(|tier| reach(&tier.writes.for_audit.lock(), key, entry))
+impl ListKeeper for Arc<SecondTier> {
+    fn is_local(&self) -> bool {
+        SecondTier::is_local(self)
+    }
+
+    fn change_now(&self, message: &CacheInvalidation) -> bool {
+        SecondTier::change_now(self, message)
+    }
+
+    fn has_failed(&self) -> bool {
+        self.breaker.lock().has_last_call_failed()
+    }
 }
