@@ -58,9 +58,9 @@ impl Hiding {
                 (Self::AroundWait(window), None)
             }
             Wait::For(announced, outer) => {
-                let (window, _outer) = (Arc::default(), outer.into_iter().map(Closed::new).collect());
+                let (window, closed) = (Arc::default(), outer.into_iter().map(Closed::new).collect());
                 let hiding = Self::AfterWait(Arc::clone(&window));
-                (hiding, Some(BeforeBody { announced, hide: later(), window, _outer }))
+                (hiding, Some(BeforeBody { announced, hide: later(), window, _outer: closed }))
             }
         }
     }

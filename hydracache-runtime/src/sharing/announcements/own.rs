@@ -111,7 +111,9 @@ impl OwnWrites {
         if !tags.is_empty()
             && let Some(message) = outlet(tags)
         {
-            ids.into_iter().for_each(|id| self.mark_sent(id, message));
+            for id in ids {
+                self.mark_sent(id, message);
+            }
         }
     }
 

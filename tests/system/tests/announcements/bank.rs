@@ -205,7 +205,7 @@ async fn lagging(id: u64, body: Body) -> Written {
     body.run().await
 }
 
-#[invalidates(tags = ["account:{id}"], when = |_| false)]
+#[invalidates(tags = ["account:{id}"], when = |()| false)]
 async fn needless(id: u64, body: Body) -> Written {
     body.run().await
 }
