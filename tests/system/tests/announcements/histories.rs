@@ -228,7 +228,6 @@ fn the_checker_detects_each_planted_bug() {
     for bug in [
         PlantedBug::BodyBeforeAnnouncement,
         PlantedBug::AnnouncementIsNotRenewed,
-        PlantedBug::LeaseEndsBeforeCommit,
         PlantedBug::ClosedBeforeInvalidation,
         PlantedBug::WriteInDoubtIsClosed,
         PlantedBug::TransactionIsNotAnnounced,

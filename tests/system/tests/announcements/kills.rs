@@ -115,6 +115,19 @@ fn first_read_after_all_have_died(place: Place, bug: Option<PlantedBug>) -> Opti
     Some(site.start().ask(Order::Read(7)))
 }
 
+/// Whether a commit is repaired that lands at the last moment, after a new process has cached the old row.
+fn is_the_latest_commit_repaired(place: Place, bug: Option<PlantedBug>) -> bool {
+    let mut site = Site::new(place, bug).unwrap();
+    let mut writer = site.start();
+    writer.ask(Order::Begin(Way::Tag, 7));
+    drop(writer);
+    thread::sleep(LATEST_COMMIT);
+    let mut reader = site.start();
+    reader.warm(7);
+    site.rows.commit(7);
+    stale_rows(&mut reader, &[7], Instant::now() + REPAIR).is_empty()
+}
+
 /// Runs a check for each case. They mostly wait, so they run at the same time.
 fn each<T: Send>(cases: impl IntoIterator<Item = T>, check: impl Fn(T) + Sync) {
     thread::scope(|scope| cases.into_iter().for_each(|case| drop(scope.spawn(|| check(case)))));
@@ -142,6 +155,9 @@ fn the_planted_bugs_of_a_tier_are_detected() {
             let broken = deaths_inside_each_way_to_write(place, Some(bug));
             assert!(broken.iter().any(|one| one.contains(expected)), "{place:?}, {bug:?}: {broken:?}");
         }
+        // A bus repeats its repair a second later, which hides this bug in the histories.
+        assert!(is_the_latest_commit_repaired(place, None), "{place:?}");
+        assert!(!is_the_latest_commit_repaired(place, Some(PlantedBug::LeaseEndsBeforeCommit)), "{place:?}");
         // By chance, the new process may read the list before its first call.
         let bug = Some(PlantedBug::TierIsUsedBeforeItsList);
         assert!((0..10).any(|_| first_read_after_all_have_died(place, bug) == Some(0)), "{place:?}");
