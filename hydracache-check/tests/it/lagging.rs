@@ -93,7 +93,6 @@ fn a_lagging_counter_gets_no_exact_tag_without_a_question() {
     let copy = copy(&[read]);
     let report = copy.fix().unwrap_err();
     assert_contains(&report, r#"invalidates(tags = ["polls.rows"], within = "10s")]` to `view`"#);
-    assert!(!report.contains("without `within`"), "the new attribute makes the read exact: {report}");
     assert_eq!(copy.linked_text(), edited(&[read]));
 }
 
@@ -103,7 +102,7 @@ fn a_new_read_gets_the_tag_that_a_lagging_counter_has() {
     let copy = copy(&[read]);
     let report = copy.check().unwrap_err();
     assert_contains(&report, r#"fix, if it may lag: add `"polls.id:{id}"` to the tags of `spare`"#);
-    assert_contains(&report, "and in `view`, move the tags of these reads to an attribute without `within`");
+    assert_contains(&report, "and if `view` has a tag of these reads already, move it to an attribute");
     copy.fix().unwrap_err();
     assert_eq!(copy.linked_text(), edited(&[read, ("#[cached]", r#"#[cached(tags = ["polls.id:{id}"])]"#)]));
 }

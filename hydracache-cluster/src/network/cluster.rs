@@ -197,13 +197,16 @@ impl HydraCluster {
     /// [`Backend`](hydracache_runtime::ErrorKind::Backend) if the cluster has no leader, or no other node can
     /// take the vote. The node goes on voting then.
     pub async fn decommission(&self) -> CacheResult<()> {
-        let drained = drain_node(self);
-        if !self.loads.runtime.spawn(async { timeout(CHANGE, drained).await.is_ok() }).await.unwrap_or(false)
-        {
-            return Err(CacheError::Backend(
-                "the cluster has not confirmed the last invalidations of this node; try again when it has a leader",
-            ));
-        }
+        let (drained, mut status) = (drain_node(self), self.shared.status.subscribe());
+        // If the node has stopped, the next step says so.
+        let stopped = async move { drop(status.wait_for(|status| !status.is_running).await) };
+        let either = async {
+            tokio::select! {
+                () = drained => {}
+                () = stopped => {}
+            }
+        };
+        self.wait_and_report(either, "confirm the last invalidations of").await?;
         self.inputs.send(Input::Leave)?;
         self.wait_for(|registry| registry.node_of(self.shared.process).is_none(), "remove").await?;
         if !self.hand_over(CHANGE).await {
@@ -270,10 +273,15 @@ impl HydraCluster {
         removed.await.unwrap_or(false)
     }
 
-    async fn wait_for(&self, mut is_done: impl FnMut(&Arc<Registry>) -> bool, what: &str) -> CacheResult<()> {
-        let (mut registry, begin) = (self.shared.registry.subscribe(), Instant::now());
+    async fn wait_for(&self, is_done: impl FnMut(&Arc<Registry>) -> bool, what: &str) -> CacheResult<()> {
+        let mut registry = self.shared.registry.subscribe();
+        self.wait_and_report(async move { drop(registry.wait_for(is_done).await) }, what).await
+    }
+
+    async fn wait_and_report(&self, done: impl Future<Output = ()>, what: &str) -> CacheResult<()> {
+        let (mut done, begin) = (std::pin::pin!(done), Instant::now());
         let (cluster, node) = (self.shared.membership.cluster(), &self.shared.node_id);
-        while timeout(REPORT_EVERY, registry.wait_for(&mut is_done)).await.is_err() {
+        while timeout(REPORT_EVERY, &mut done).await.is_err() {
             let is_client = self.shared.said.borrow().client.is_some();
             let reason =
                 diagnosis::awaited(&self.status(), &self.loads.directory.borrow(), &self.seeds, is_client);
