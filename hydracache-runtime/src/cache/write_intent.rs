@@ -44,7 +44,7 @@ use crate::invalidation::receipt::WriteReceipt;
 pub struct WriteIntent {
     cache: HydraCache,
     intent: Option<Intent>,
-    /// Closes when the intent is dropped, which is after the invalidation of its key.
+    /// Closes in the message of `put`, or else when the intent is dropped.
     announcement: Announcement,
 }
 

@@ -9,7 +9,7 @@
 //! 3. **Renew.** Each second, all open writes are queued again.
 //! 4. **Close** after the invalidations, usually in their message. Invalidations that wait for a timer, as
 //!    the repeat of a write in doubt does, first move to one announcement for all of them.
-//! 5. **Repair.** Whoever finds a write past its lease publishes its invalidations, and only then closes it.
+//! 5. **Repair.** When the lease of a write expires, another process invalidates its targets, then closes it.
 //! 6. **`catch_up`** invalidates the exact targets of the open writes in its own memory.
 //!
 //! An announcement never fails a write. If it cannot be sent, the write goes on without it.

@@ -3,7 +3,7 @@
 //! | module | contains |
 //! |---|---|
 //! | `bank` | the program, with each way to write |
-//! | `replica` | that program in a process of its own |
+//! | `replica` | that program as a child process |
 //! | `wire` | a bus in memory, on which a cache can die between any two messages |
 //! | `kills` | replicas on Redis, the disk and a cluster that are killed |
 //! | `histories` | random histories on the wire, with a checker of both promises |

@@ -1,4 +1,4 @@
-//! The bank in processes of its own, which obey lines on their standard input.
+//! Runs the bank in child processes, which read commands from their standard input.
 
 use std::collections::HashMap;
 use std::io::{BufRead as _, BufReader, Lines, Write as _};

@@ -21,7 +21,7 @@ use crate::HUNG;
 pub(crate) struct Wire {
     pub(crate) clock: ManualClock,
     state: watch::Sender<State>,
-    /// By default, each target is a message of its own.
+    /// By default, each message has one target.
     max_batch_bytes: Option<usize>,
 }
 
