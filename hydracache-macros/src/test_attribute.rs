@@ -1,7 +1,7 @@
 //! `#[hydracache::test]`: an async test with a runtime of its own.
 
 use proc_macro2::{Span, TokenStream};
-use quote::quote;
+use quote::{quote, quote_spanned};
 use syn::ItemFn;
 use syn::meta::ParseNestedMeta;
 use syn::parse::Parser as _;
@@ -37,6 +37,12 @@ pub(crate) fn expand(attribute: TokenStream, item: TokenStream) -> TokenStream {
         return quote!(#errors #item);
     }
     let flavor = options.flavor(&facade);
+    let need_of_audit = options.audit_at.map(|span| {
+        let message =
+            "`audit` needs the `audit` feature of `hydracache`: enable it under `[dev-dependencies]`";
+        let error = quote_spanned!(span=> ::core::compile_error!(#message););
+        quote!(#facade::__private::if_audit!({} { #error });)
+    });
     let audit = options.audit.map_or(quote!(None), |audit| quote!(Some(#facade::__private::Audit::#audit)));
     let ItemFn { attrs, vis, sig, block, .. } = &function;
     let (name, output) = (&sig.ident, &sig.output);
@@ -45,6 +51,7 @@ pub(crate) fn expand(attribute: TokenStream, item: TokenStream) -> TokenStream {
         #(#attrs)*
         #vis #sig {
             async fn #name() #output #block
+            #need_of_audit
             #facade::__private::run_test(#facade::__private::#audit, #flavor, #name())
         }
     }
@@ -54,6 +61,8 @@ pub(crate) fn expand(attribute: TokenStream, item: TokenStream) -> TokenStream {
 struct Options {
     /// The constructor of the test's `Audit`, with its settings.
     audit: Option<TokenStream>,
+    /// Set if that audit is not off.
+    audit_at: Option<Span>,
     start_paused: Option<Span>,
     is_multi_thread: bool,
 }
@@ -73,7 +82,9 @@ impl Options {
 
     fn read_one(&mut self, option: &ParseNestedMeta<'_>) -> syn::Result<()> {
         if option.path.is_ident("audit") {
-            self.audit = Some(read_audit(option)?);
+            let audit = read_audit(option)?;
+            self.audit_at = audit.is_some().then(|| option.path.span());
+            self.audit = Some(audit.unwrap_or_else(|| quote!(off())));
         } else if option.path.is_ident("start_paused") {
             let is_on = read_switch(option, "write `start_paused`, or `start_paused = false`")?;
             self.start_paused = is_on.then(|| option.path.span());
@@ -114,11 +125,12 @@ fn read_is_multi_thread(option: &ParseNestedMeta<'_>) -> syn::Result<bool> {
     }
 }
 
-fn read_audit(option: &ParseNestedMeta<'_>) -> syn::Result<TokenStream> {
+/// `None` for `audit = false`.
+fn read_audit(option: &ParseNestedMeta<'_>) -> syn::Result<Option<TokenStream>> {
     const KNOWN: &str = "`#[hydracache::test]` takes `audit`, `audit = false`, or `audit(max_age = \"30s\", grace = \"1s\", \
          after_writes = false)`";
     if !option.input.peek(syn::token::Paren) {
-        return Ok(if read_switch(option, KNOWN)? { quote!(test()) } else { quote!(off()) });
+        return Ok(read_switch(option, KNOWN)?.then(|| quote!(test())));
     }
     let mut audit = quote!(test());
     option.parse_nested_meta(|setting| {
@@ -143,5 +155,5 @@ fn read_audit(option: &ParseNestedMeta<'_>) -> syn::Result<TokenStream> {
         audit.extend(quote!(.#name(#span)));
         Ok(())
     })?;
-    Ok(audit)
+    Ok(Some(audit))
 }

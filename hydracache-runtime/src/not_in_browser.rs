@@ -3,16 +3,9 @@
 
 #![allow(missing_docs, unreachable_pub, clippy::pedantic, reason = "nobody can call them")]
 
-use std::sync::Arc;
-
 use tokio::task::JoinHandle;
 
-use crate::cache::HydraCache;
-use crate::cache::builder::LocalBuilder;
-use crate::cache::cluster_builder::ClusterBuilder;
 use crate::event::{CacheEvent, CacheEventRecvError, CacheEvents};
-use crate::sharing::bus::CacheInvalidationBus;
-use crate::sharing::tier_storage::Tier;
 
 #[derive(Debug)]
 pub struct Browser;
@@ -42,23 +35,35 @@ refused! {
     fn spawn_blocking<R>(_: impl FnOnce() -> R) -> JoinHandle<R>;
 }
 
-impl LocalBuilder {
-    refused! {
-        fn tier(self, _: impl Tier) -> Self;
-        fn invalidation_bus(self, _: impl CacheInvalidationBus) -> Self;
-        fn shared_invalidation_bus(self, _: Arc<dyn CacheInvalidationBus>) -> Self;
-    }
-}
-
-impl HydraCache {
-    refused! {
-        fn member() -> ClusterBuilder;
-        fn client() -> ClusterBuilder;
-    }
-}
-
 impl CacheEvents {
     refused! {
         fn recv_blocking(&mut self) -> Result<CacheEvent, CacheEventRecvError>;
+    }
+}
+
+#[cfg(feature = "sharing")]
+mod shared {
+    use std::sync::Arc;
+
+    use super::{Browser, HasThreads};
+    use crate::cache::HydraCache;
+    use crate::cache::builder::LocalBuilder;
+    use crate::cache::shared::cluster_builder::ClusterBuilder;
+    use crate::sharing::bus::CacheInvalidationBus;
+    use crate::sharing::tier_storage::Tier;
+
+    impl LocalBuilder {
+        refused! {
+            fn tier(self, _: impl Tier) -> Self;
+            fn invalidation_bus(self, _: impl CacheInvalidationBus) -> Self;
+            fn shared_invalidation_bus(self, _: Arc<dyn CacheInvalidationBus>) -> Self;
+        }
+    }
+
+    impl HydraCache {
+        refused! {
+            fn member() -> ClusterBuilder;
+            fn client() -> ClusterBuilder;
+        }
     }
 }

@@ -2,4 +2,6 @@
 //!
 #![cfg_attr(all(doc, not(doctest)), doc = hydracache_macros::manual_page!(docs/reference/audit))]
 
-pub use hydracache_runtime::{Audit, AuditCoverage, AuditFinding, AuditReport, AuditedFunction};
+pub use hydracache_runtime::Audit;
+#[cfg(feature = "audit")]
+pub use hydracache_runtime::{AuditCoverage, AuditFinding, AuditReport, AuditedFunction};

@@ -1,4 +1,4 @@
-//! The invalidation bus, which passes invalidations on to other caches.
+//! The invalidation bus, which passes invalidations on to other caches. Buses need the `sharing` feature.
 //!
 //! [`sharing`](crate::sharing) says when to use one. The feature `redis` adds `RedisBus`.
 //! `hydracache-cluster` has a bus over NATS, and `hydracache-db` one over a table.
@@ -15,10 +15,11 @@
 
 #[cfg(feature = "redis")]
 pub use hydracache_cluster_clients::RedisBus;
-#[cfg(feature = "test-util")]
+#[cfg(all(feature = "sharing", feature = "test-util"))]
 pub use hydracache_runtime::bus_suite;
+pub use hydracache_runtime::{CacheInvalidation, CacheInvalidationMessage, CachePosition};
+#[cfg(feature = "sharing")]
 pub use hydracache_runtime::{
-    CacheInvalidation, CacheInvalidationBus, CacheInvalidationFrame, CacheInvalidationMessage,
-    CacheInvalidationReceive, CacheInvalidationReceiver, CachePosition, InMemoryFramedInvalidationBus,
-    InMemoryInvalidationBus, ReadProgress,
+    CacheInvalidationBus, CacheInvalidationFrame, CacheInvalidationReceive, CacheInvalidationReceiver,
+    InMemoryFramedInvalidationBus, InMemoryInvalidationBus, ReadProgress,
 };

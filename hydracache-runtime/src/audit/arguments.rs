@@ -9,12 +9,12 @@ use std::thread::{self, ThreadId};
 
 use xxhash_rust::xxh3::Xxh3;
 
-use super::bounded_debug::Bounds;
 use super::difference::Compare;
 use super::view::Views;
 use crate::base::sync::{Arc, PlainMutex};
 use crate::engine;
 use crate::entry::load_policy::LoadPolicy;
+use crate::entry::parts::Bounds;
 use crate::key::StoreKey;
 
 /// The most bytes of an argument that its fingerprint covers.
@@ -117,6 +117,11 @@ pub(crate) struct AuditArguments {
     /// `None`: values are compared by their encoded bytes.
     pub(super) compare: Option<Compare>,
     arguments: PlainMutex<Arguments>,
+}
+
+/// What a call tells the audit if it describes no arguments.
+pub(crate) fn told_only(compare: Compare) -> engine::AuditArguments {
+    AuditArguments::for_call(Some(compare), Arguments::default())
 }
 
 impl AuditArguments {

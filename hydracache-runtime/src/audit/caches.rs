@@ -6,9 +6,7 @@ use std::sync::Weak;
 use super::{Audit, AuditReport, Auditor, Mode, Suspect, open_writes};
 use crate::base::sync::{Arc, PlainMutex};
 use crate::dependency::Kind;
-use crate::engine::Scope;
-use crate::engine::all_engines;
-use crate::engine::{Engine, Initiator, Target, Write, Writes};
+use crate::engine::{Engine, Initiator, Scope, Target, Write, Writes, all_engines, listen_to_changes};
 use crate::entry::Entry;
 use crate::key::without_version;
 use crate::observe::observe;
@@ -25,13 +23,14 @@ pub(crate) fn audited_engines() -> Vec<Arc<Engine>> {
 /// Gives a cache its audit. Only the first call has an effect, also if it switches the audit off. So the
 /// builder wins over the environment.
 pub(crate) fn start_audit(engine: &Arc<Engine>, audit: &Audit) {
+    if audit.mode == Mode::Off {
+        engine.set_checker(None);
+        return;
+    }
     let has_own_clock = engine.config().system_clock.is_none();
-    let auditor = match audit.mode {
-        Mode::Off => None,
-        _ => Some(Box::new(Auditor::new(audit.clone(), has_own_clock)) as _),
-    };
-    let has_begun = engine.set_checker(auditor, excuse_suspects);
-    if has_begun {
+    listen_to_changes(excuse_suspects);
+    let is_first = engine.set_checker(Some(Box::new(Auditor::new(audit.clone(), has_own_clock))));
+    if is_first {
         // Findings name the writes since the load, and only an observed cache has them in the journal.
         observe(engine);
         let mut all = AUDITED.lock();

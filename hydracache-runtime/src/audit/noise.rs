@@ -2,8 +2,8 @@
 
 use std::time::SystemTime;
 
-use super::tree::Tree;
 use crate::base::platform::wall_clock;
+use crate::entry::parts::Tree;
 
 /// What programs put between the items of a collection that they join. Leaves are printed with `Debug`.
 const SEPARATORS: [&str; 7] = [",", ";", "|", "&", "\\n", "\\t", " "];
@@ -98,7 +98,10 @@ mod tests {
     use super::*;
 
     fn alike<T: serde::Serialize>(one: T, other: T) -> bool {
-        are_alike(&Tree::of(&one).unwrap(), &Tree::of(&other).unwrap())
+        are_alike(
+            &crate::audit::serialized::tree_of(&one).unwrap(),
+            &crate::audit::serialized::tree_of(&other).unwrap(),
+        )
     }
 
     #[test]

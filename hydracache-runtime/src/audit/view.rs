@@ -18,8 +18,8 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use erased_serde::Serialize;
 use xxhash_rust::xxh3::xxh3_64;
 
-use super::printed;
-use super::tree::Tree;
+use super::serialized;
+use crate::entry::parts::{Tree, printed};
 
 /// What a value shows of itself.
 #[derive(Debug)]
@@ -33,7 +33,7 @@ pub struct View {
 impl View {
     /// `None` if `Serialize` fails or panics.
     pub(crate) fn serialized(value: &dyn Serialize) -> Option<Self> {
-        let tree = catch_unwind(AssertUnwindSafe(|| Tree::of(value))).ok()?.ok()?;
+        let tree = catch_unwind(AssertUnwindSafe(|| serialized::tree_of(value))).ok()?.ok()?;
         Some(Self { tree, is_partial: false })
     }
 
@@ -47,29 +47,6 @@ impl View {
     pub(crate) fn of_text(text: &str) -> Option<Self> {
         let (tree, is_partial) = printed::tree_of_text(text)?;
         Some(Self { tree, is_partial })
-    }
-
-    /// Whether `Debug` has shown a struct with this name and exactly these fields.
-    pub(crate) fn has_struct(&self, name: &str, fields: &[&str]) -> bool {
-        // The only field of a tuple struct has no step.
-        let is_field = |step: &str| fields.contains(&step.strip_prefix('.').unwrap_or("0"));
-        let mut pending = vec![&self.tree];
-        while let Some(tree) = pending.pop() {
-            match tree {
-                Tree::Parts(own, parts) => {
-                    if own == name
-                        && parts.len() == fields.len()
-                        && parts.iter().all(|(step, _)| is_field(step))
-                    {
-                        return true;
-                    }
-                    pending.extend(parts.iter().map(|(_, part)| part));
-                }
-                Tree::List(items) => pending.extend(items),
-                Tree::Leaf(_) | Tree::Float(..) => {}
-            }
-        }
-        false
     }
 
     pub(super) fn digest(&self) -> u64 {

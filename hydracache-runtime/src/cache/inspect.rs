@@ -1,14 +1,10 @@
 //! Views of a cache, and its state.
 
 use super::HydraCache;
-use crate::audit::AuditReport;
-use crate::audit::caches::audit_report;
 use crate::cache::key_ops::KeyOps;
 use crate::cache::typed::TypedCache;
 use crate::entry::value::{MemoryValue, ValueFormat};
 use crate::event::CacheDiagnostics;
-use crate::sharing::tier_protocol::tier_status;
-use crate::sharing::tier_storage::TierStatus;
 
 /// # Create a typed view
 ///
@@ -34,32 +30,11 @@ impl HydraCache {
         &self.engine.config().name
     }
 
-    /// The state of the second tier; `None` without one. See
-    /// [`LocalBuilder::tier`](crate::LocalBuilder::tier).
-    pub fn tier_status(&self) -> Option<TierStatus> {
-        tier_status(&self.engine)
-    }
-
-    /// The disk tier of the cache, with the folder and the limit that settings have given it; `None` without
-    /// one. Needs the feature `disk`.
-    ///
-    /// ```
-    /// # use hydracache_runtime as hydracache;
-    /// if let Some(disk) = hydracache::Runtime::current().default_cache().disk() {
-    ///     println!("{}", disk.info()?);
-    /// }
-    /// # Ok::<(), hydracache_runtime::Error>(())
-    /// ```
-    #[cfg(feature = "disk")]
-    pub fn disk(&self) -> Option<&crate::sharing::tier_storage::DiskTier> {
-        let tier: &dyn std::any::Any = crate::sharing::tier_protocol::tier_of(&self.engine)?;
-        tier.downcast_ref()
-    }
-
     /// What the [`Audit`](crate::Audit) has found; `None` if it is off. An answer counts as outdated after
-    /// its grace period.
-    pub fn audit_report(&self) -> Option<AuditReport> {
-        audit_report(&self.engine)
+    /// its grace period. Needs the `audit` feature.
+    #[cfg(feature = "audit")]
+    pub fn audit_report(&self) -> Option<crate::audit::AuditReport> {
+        crate::audit::caches::audit_report(&self.engine)
     }
 
     /// The counters and the content of the cache. Visits every entry: O(entries).

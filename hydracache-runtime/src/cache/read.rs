@@ -2,8 +2,6 @@
 
 use std::collections::HashMap;
 
-use bytes::Bytes;
-
 use super::HydraCache;
 use crate::base::error::CacheResult;
 use crate::base::sync::Arc;
@@ -47,7 +45,7 @@ impl HydraCache {
     /// Returns a clone of the value without counting a hit or a miss.
     ///
     /// It does not count as a use for eviction either, except with
-    /// [`Eviction::TinyLfu`](crate::Eviction::TinyLfu). A loader that calls it depends on the key, unless it
+    /// `Eviction::TinyLfu`. A loader that calls it depends on the key, unless it
     /// uses [`untracked_sync`](crate::untracked_sync).
     ///
     /// # Errors
@@ -75,18 +73,5 @@ impl HydraCache {
     /// that is too long. Asks the second tier if the memory has no value.
     pub async fn contains_key(&self, key: impl AsRef<str>) -> bool {
         self.ops().contains(key.as_ref()) || self.ops().is_in_tier(key.as_ref()).await
-    }
-
-    /// Returns the value as bytes: the encoded value in an envelope with its shape and a checksum.
-    ///
-    /// The value is encoded on the first call. The bytes are kept for later calls.
-    ///
-    /// # Errors
-    ///
-    /// [`NotEncodable`](crate::ErrorKind::NotEncodable) for a memory-only value.
-    /// [`Encode`](crate::ErrorKind::Encode) if the codec fails, or if the value does not come back equal from
-    /// its bytes.
-    pub async fn get_encoded(&self, key: impl AsRef<str>) -> CacheResult<Option<Bytes>> {
-        self.ops().get_encoded(key.as_ref())
     }
 }

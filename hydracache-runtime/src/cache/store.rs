@@ -1,6 +1,5 @@
 //! Storing values that do not come from a loader.
 
-use bytes::Bytes;
 use serde::Serialize;
 
 use super::HydraCache;
@@ -9,33 +8,15 @@ use crate::cache::write_intent::WriteIntent;
 use crate::engine::FillToken;
 use crate::entry::options::CacheOptions;
 use crate::entry::value::ValueFormat;
-use crate::invalidation::receipt::WriteReceipt;
 
 /// # Store
 ///
 /// | method | use it for |
 /// |---|---|
-/// | [`put`](Self::put), [`put_encoded`](Self::put_encoded) | a new value. It invalidates the copies of other processes. |
+/// | [`put`](Self::put) | a new value. It invalidates the copies of other processes. |
 /// | [`fill_token`](Self::fill_token), then [`fill`](Self::fill) | a value that you read from the source yourself. Take the token before you read. If the key is invalidated in between, `fill` stores nothing. |
 /// | [`write_intent`](Self::write_intent), then its [`put`](WriteIntent::put) | a value that you write to the source. Take the intent before you write. If the key changes in between, `put` removes the entry instead. |
 impl HydraCache {
-    /// Stores bytes that [`get_encoded`](Self::get_encoded) has returned, from this cache or another one.
-    ///
-    /// The first typed read decodes them. If they are not a value of the requested type, that read is a miss.
-    ///
-    /// # Errors
-    ///
-    /// [`Decode`](crate::ErrorKind::Decode) if the envelope is damaged or unknown: the previous value is
-    /// still cached. Otherwise as [`put`](Self::put).
-    pub fn put_encoded(
-        &self,
-        key: impl AsRef<str>,
-        bytes: impl Into<Bytes>,
-        options: CacheOptions,
-    ) -> WriteReceipt {
-        self.ops().put_encoded(key.as_ref(), bytes.into(), &options)
-    }
-
     /// Marks the moment before you read the source of `key` yourself. Pass the token to [`fill`](Self::fill)
     /// afterwards.
     ///
@@ -78,20 +59,6 @@ impl HydraCache {
         options: CacheOptions,
     ) -> CacheResult<bool> {
         self.ops().fill(token, value, &ValueFormat::write_only(), &options)
-    }
-
-    /// As [`fill`](Self::fill), for bytes from [`get_encoded`](Self::get_encoded).
-    ///
-    /// # Errors
-    ///
-    /// As [`fill`](Self::fill) and [`put_encoded`](Self::put_encoded).
-    pub fn fill_encoded(
-        &self,
-        token: &FillToken,
-        bytes: impl Into<Bytes>,
-        options: CacheOptions,
-    ) -> CacheResult<bool> {
-        self.ops().fill_encoded(token, bytes.into(), &options)
     }
 
     /// Announces that the source of `key` is about to be written. Afterwards pass the new value to

@@ -37,7 +37,8 @@ impl Engine {
     /// Not inlined, so that a hit in a cache without leases contains only the test of the flag.
     #[inline(never)]
     fn are_leases_valid(&self) -> bool {
-        self.reader_leases.are_valid() && self.config.lease.as_ref().is_none_or(|lease| lease.is_valid())
+        self.reader_leases.are_valid()
+            && self.config.sharing.lease.as_ref().is_none_or(|lease| lease.is_valid())
     }
 
     /// From now on, the cache answers only while a reader of its invalidations lags less than this.

@@ -7,7 +7,6 @@ use super::context::context_hook::ContextHook;
 use crate::base::sync::Arc;
 use crate::base::sync::standby::Standby;
 use crate::base::time::clock::{Clock, SystemClock};
-use crate::entry::encoding::{CacheCodec, codec_or_default};
 use crate::lease::ClusterLease;
 use crate::memory::store::Eviction;
 
@@ -44,8 +43,21 @@ pub(crate) struct CacheConfig {
     pub(crate) clock: Arc<dyn Clock>,
     /// A copy of `clock`, unless the user has set a clock. Hits read the copy without a virtual call.
     pub(crate) system_clock: Option<SystemClock>,
+    pub(crate) sharing: SharingConfig,
+    /// All pools share their entries.
+    pub(crate) has_one_database: bool,
+    pub(crate) context_hooks: Vec<ContextHook>,
+    /// Holds back the threads of the cache. Other parts refer to it weakly, because the work that it is going
+    /// to start holds those parts.
+    pub(crate) standby: Arc<Standby>,
+}
+
+/// The settings of a cache that matter only beside other processes. The default is a cache that is alone.
+#[derive(Debug, Default)]
+pub(crate) struct SharingConfig {
     /// `None` unless the user has set one.
-    pub(crate) codec: Option<Arc<dyn CacheCodec>>,
+    #[cfg(feature = "sharing")]
+    pub(crate) codec: Option<Arc<dyn crate::entry::encoding::CacheCodec>>,
     /// Without a valid lease the cache does not answer. `None`: it always answers.
     pub(crate) lease: Option<Arc<dyn ClusterLease>>,
     /// The longest time to live of copies whose owner is another node. Zero: none are kept.
@@ -56,12 +68,6 @@ pub(crate) struct CacheConfig {
     pub(crate) keeps_across_builds: bool,
     /// Its second tier stores no names of markers, and so needs no digests of secret keys.
     pub(crate) has_tier_that_hides_keys: bool,
-    /// All pools share their entries.
-    pub(crate) has_one_database: bool,
-    pub(crate) context_hooks: Vec<ContextHook>,
-    /// Holds back the threads of the cache. Other parts refer to it weakly, because the work that it is going
-    /// to start holds those parts.
-    pub(crate) standby: Arc<Standby>,
 }
 
 impl CacheConfig {
@@ -83,18 +89,5 @@ impl Engine {
     #[inline]
     pub(crate) fn config(&self) -> &CacheConfig {
         &self.config
-    }
-
-    /// The codec of the user, or else the default one.
-    #[inline]
-    pub(crate) fn codec(&self) -> &dyn CacheCodec {
-        codec_or_default(self.own_codec())
-    }
-
-    /// The codec that the user has set, if any. Reads call this and not [`codec`](Self::codec), so the linker
-    /// drops the default codec from a program that stores no bytes.
-    #[inline]
-    pub(crate) fn own_codec(&self) -> Option<&dyn CacheCodec> {
-        self.config.codec.as_deref()
     }
 }

@@ -1,5 +1,6 @@
 //! Integers as segments of a key.
 
+use std::fmt::NumBuffer;
 use std::num;
 use std::sync::LazyLock;
 
@@ -9,12 +10,14 @@ use super::compact::{Kind, MAX_ELEMENTS};
 use super::{KeySegment, SegmentWriter, fingerprint};
 
 /// An integer of up to 64 bits.
-trait Word: Copy + itoa::Integer + KeySegment {
+trait Word: Copy + KeySegment {
     /// The kind of a long list. The words alone would not tell `-1` from `u64::MAX`.
     const LIST: Kind;
 
     /// Extends the integer to 64 bits.
     fn word(self) -> u64;
+
+    fn with_digits(self, write: impl FnOnce(&str));
 }
 
 macro_rules! integers {
@@ -32,6 +35,11 @@ macro_rules! integers {
             #[inline(always)]
             fn word(self) -> u64 {
                 self as u64
+            }
+
+            #[inline]
+            fn with_digits(self, write: impl FnOnce(&str)) {
+                write(self.format_into(&mut NumBuffer::new()));
             }
         }
 
@@ -64,8 +72,8 @@ integers! {
 
 /// Not inlined, so that the rest of `write_segment` always is. A hit needs no text.
 #[inline(never)]
-fn write_digits(number: impl itoa::Integer, out: &mut SegmentWriter<'_>) {
-    out.raw(itoa::Buffer::new().format(number));
+fn write_digits(number: impl Word, out: &mut SegmentWriter<'_>) {
+    number.with_digits(|digits| out.raw(digits));
 }
 
 /// Writes a list that is too long for a compact key, which gets its fingerprint instead. The text is that of
@@ -74,7 +82,7 @@ fn write_digits(number: impl itoa::Integer, out: &mut SegmentWriter<'_>) {
 fn write_numbers<T: Word>(numbers: &[T], out: &mut SegmentWriter<'_>) {
     let elements = |out: &mut SegmentWriter<'_>| {
         for &number in numbers {
-            out.raw_element(itoa::Buffer::new().format(number));
+            number.with_digits(|digits| out.raw_element(digits));
         }
     };
     out.long_list(T::LIST, || fingerprint::of_list(numbers, |number| number.word().to_le_bytes()), elements);
@@ -102,7 +110,7 @@ impl KeySegment for u128 {
     const MAY_BEGIN_WITH_MARK: bool = false;
 
     fn write_segment(&self, out: &mut SegmentWriter<'_>) {
-        out.value(Kind::WIDE, halves(*self), |out| out.raw(itoa::Buffer::new().format(*self)));
+        out.value(Kind::WIDE, halves(*self), |out| out.raw(self.format_into(&mut NumBuffer::new())));
     }
 }
 
@@ -112,7 +120,7 @@ impl KeySegment for i128 {
 
     fn write_segment(&self, out: &mut SegmentWriter<'_>) {
         let kind = if *self < 0 { Kind::WIDE_NEGATIVE } else { Kind::WIDE };
-        out.value(kind, halves(self.cast_unsigned()), |out| out.raw(itoa::Buffer::new().format(*self)));
+        out.value(kind, halves(self.cast_unsigned()), |out| out.raw(self.format_into(&mut NumBuffer::new())));
     }
 }
 

@@ -65,7 +65,7 @@ impl NumberKey {
     /// Appends the text.
     pub(crate) fn write(self, text: &mut String) {
         text.reserve(self.stem.text.len() + DIGITS);
-        text.extend([&*self.stem.text, itoa::Buffer::new().format(self.number)]);
+        text.extend([&*self.stem.text, self.number.format_into(&mut std::fmt::NumBuffer::new())]);
     }
 }
 

@@ -91,7 +91,7 @@ pub(super) fn write_local_mark(id: u64, write: &mut dyn FnMut(&str)) {
     /// Another build may give the same id to another type.
     static PROCESS: LazyLock<u64> = LazyLock::new(|| RandomState::new().hash_one(wall_clock()));
     write(BEGIN_OF_LOCAL_TYPE);
-    write(itoa::Buffer::new().format(id ^ *PROCESS));
+    write((id ^ *PROCESS).format_into(&mut std::fmt::NumBuffer::new()));
     write(")");
 }
 

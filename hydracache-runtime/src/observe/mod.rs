@@ -37,7 +37,7 @@ use crate::key::{KeyRef, StoreKey};
 
 pub(crate) use absences::{Absence, Absences};
 pub(crate) use accesses::{Access, AccessLog};
-pub(crate) use catch_ups::{CatchUpWait, CatchUps};
+pub(crate) use catch_ups::CatchUps;
 pub(crate) use recent::Recent;
 pub(crate) use recording::{broken_dependency, has_lagged, observe, usual_entries, why_unusable};
 pub(crate) use reloads::Reloads;

@@ -70,3 +70,8 @@ macro_rules! __report_problem {
     };
 }
 pub use __report_problem as report;
+
+/// Whether the program has no subscriber of `tracing`, so that it may see a problem only on stderr.
+pub(crate) fn has_no_log() -> bool {
+    tracing::dispatcher::get_default(tracing::Dispatch::is::<tracing::subscriber::NoSubscriber>)
+}

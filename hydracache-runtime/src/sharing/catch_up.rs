@@ -1,22 +1,16 @@
-//! What a cache does if it cannot catch up, and the record of such failures.
+//! How often a cache could not catch up.
 
 use std::time::Duration;
 
 use crate::base::platform::Instant;
 use crate::base::sync::PlainMutex;
+pub(crate) use crate::engine::Fallback;
 
 /// After how many failures in a row operators are told.
 const REPORT_AT: u64 = 10;
 
 /// How long the health report shows the last of them. Calls may be too rare to show that an outage has ended.
 const SHOWN_FOR: Duration = Duration::from_secs(10);
-
-/// What catching up does if the server does not answer in time.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Fallback {
-    Flush,
-    GiveUp,
-}
 
 /// The calls of `catch_up` and `try_catch_up` that have needed their [`Fallback`].
 #[derive(Debug, Default)]

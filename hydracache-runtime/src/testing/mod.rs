@@ -1,23 +1,19 @@
 //! Test tools: two clocks, a bus with faults, a second tier in memory, and conformance tests for stores,
-//! buses and tiers.
+//! buses and tiers. Those for buses and tiers need the `sharing` feature too.
 
-#[doc(hidden)]
-pub mod bus_suite;
-mod faulty_bus;
-mod in_memory_tier;
 mod manual_clock;
 #[cfg(hydracache_shuttle)]
 #[doc(hidden)]
 pub mod models;
+#[cfg(feature = "sharing")]
+mod shared;
 #[doc(hidden)]
 pub mod store_suite;
-#[doc(hidden)]
-pub mod tier_suite;
 mod tokio_clock;
 
-pub use faulty_bus::FaultyBus;
-pub use in_memory_tier::InMemoryTier;
 pub use manual_clock::ManualClock;
+#[cfg(feature = "sharing")]
+pub use shared::*;
 #[doc(hidden)]
 pub use store_suite::{entry, key};
 pub use tokio_clock::TokioClock;

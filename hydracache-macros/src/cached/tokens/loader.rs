@@ -66,36 +66,57 @@ impl Expansion<'_> {
             #(#conditions)*
             const _: () = {
                 #import
-                fn __begin(
-                    __runtime: &#runtime::Runtime,
-                    __arguments: &[u8],
-                ) -> ::core::result::Result<#runtime::Loading, #runtime::Error> {
-                    use #runtime::probes::*;
-                    let __site: &'static #runtime::CallSite = #site;
-                    let mut __sent = #runtime::SentArguments::new(__site, __arguments);
-                    #(#read)*
-                    __sent.end()?;
-                    #(#got)*
-                    let __probe = #runtime::ErrorProbe::<#error>::new();
-                    let __tell = (&&&__probe).tell();
-                    ::core::result::Result::Ok(#begun)
-                }
-                #runtime::inventory::submit! {
-                    #runtime::Loader::new(#site, &[#(#names),*], &[#(#runtime::Need::of::<#needs>()),*], __begin)
-                }
+                #runtime::if_sharing!({
+                    fn __begin(
+                        __runtime: &#runtime::Runtime,
+                        __arguments: &[u8],
+                    ) -> ::core::result::Result<#runtime::Loading, #runtime::Error> {
+                        use #runtime::{loader_probes::*, probes::*};
+                        let __site: &'static #runtime::CallSite = #site;
+                        let mut __sent = #runtime::SentArguments::new(__site, __arguments);
+                        #(#read)*
+                        __sent.end()?;
+                        #(#got)*
+                        let __probe = #runtime::ErrorProbe::<#error>::new();
+                        let __tell = (&&&__probe).tell();
+                        ::core::result::Result::Ok(#begun)
+                    }
+                    #runtime::inventory::submit! {
+                        #runtime::Loader::new(#site, &[#(#names),*], &[#(#runtime::Need::of::<#needs>()),*], __begin)
+                    }
+                } {});
             };
         })
     }
 
-    /// The method call that lets the owner of the key run the function, for a function with `loader`.
-    pub(crate) fn at_owner(&self) -> Option<TokenStream> {
+    /// The `load`, which lets the owner of the key run the function if that has `loader`.
+    pub(crate) fn at_owner(&self, load: TokenStream) -> TokenStream {
+        if !self.args.loader {
+            return load;
+        }
         let span = self.output_span();
+        let runtime = runtime_at(span);
         let arguments = self.signature.arguments.iter().enumerate();
         let sent = arguments.filter(|(at, _)| self.key.uses.arguments[*at]).map(|(_, argument)| {
             let (name, text) = (&argument.name, argument.name_texts().join(","));
             quote_spanned!(span=> __sent.add(#text, &#name);)
         });
-        self.args.loader.then(|| quote_spanned!(span=> .at_owner(|__sent| { #(#sent)* })))
+        quote_spanned!(span=> #runtime::if_sharing!({ #load.at_owner(|__sent| { #(#sent)* }) } { #load }))
+    }
+
+    /// A statement with the error for each option that needs the `sharing` feature, if that is missing.
+    pub(super) fn need_of_sharing(&self) -> TokenStream {
+        let options = [("loader", self.args.loader), ("tier_only", self.args.tier_only.is_some())];
+        let given = options.into_iter().filter(|(_, is_on)| *is_on);
+        let errors = given.map(|(option, _)| {
+            let span = self.args.span_of(option).unwrap_or_else(|| self.output_span());
+            let message = format!(
+                "`{option}` needs the `sharing` feature of `hydracache`: enable it, or remove `{option}`"
+            );
+            let runtime = runtime_at(span);
+            quote_spanned!(span=> #runtime::if_sharing!({} { ::core::compile_error!(#message); });)
+        });
+        errors.collect()
     }
 
     fn passed(&self, argument: &Argument, is_sent: bool) -> Passed {

@@ -14,8 +14,10 @@ impl Expansion<'_> {
     pub(crate) fn refresh_in_background(&self) -> TokenStream {
         let span = self.output_span();
         let (options, (owning, call)) = (self.options_of_load(), self.owned_call());
-        let at_owner =
-            self.at_owner().map(|at_owner| quote_spanned!(span=> let __refresh = __refresh #at_owner;));
+        let at_owner = self.args.loader.then(|| {
+            let refresh = self.at_owner(quote_spanned!(span=> __refresh));
+            quote_spanned!(span=> let __refresh = #refresh;)
+        });
         let keyed = self.keyed_by(&quote_spanned!(span=> __refresh));
         let keyed = keyed.map(|keyed| quote_spanned!(span=> let __refresh = #keyed;));
         if self.signature.is_async() {

@@ -8,6 +8,8 @@ mod store;
 
 mod invalidate;
 
+#[cfg(feature = "sharing")]
+mod encoded;
 mod events;
 mod inspect;
 mod shorthands;

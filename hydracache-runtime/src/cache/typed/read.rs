@@ -1,7 +1,5 @@
 //! Reads of a typed view that run no loader.
 
-use bytes::Bytes;
-
 use super::TypedCache;
 use crate::base::error::CacheResult;
 use crate::base::sync::Arc;
@@ -51,14 +49,5 @@ impl<T: MemoryValue> TypedCache<T> {
     pub async fn contains_key(&self, key: impl AsRef<str>) -> bool {
         self.with_key(key.as_ref(), |ops, key| ops.contains(key))
             || view::from_tier(self, key.as_ref()).await.is_ok_and(|found| found.is_some())
-    }
-
-    /// As [`HydraCache::get_encoded`](crate::HydraCache::get_encoded).
-    ///
-    /// # Errors
-    ///
-    /// As [`HydraCache::get_encoded`](crate::HydraCache::get_encoded).
-    pub async fn get_encoded(&self, key: impl AsRef<str>) -> CacheResult<Option<Bytes>> {
-        self.with_key(key.as_ref(), |ops, key| ops.get_encoded(key))
     }
 }

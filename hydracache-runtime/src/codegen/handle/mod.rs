@@ -4,8 +4,6 @@
 //! |---|---|
 //! | `entry_ref.rs` | one entry of an annotated function: `key`, `peek`, `find`, `put`, `invalidate` and `expire` of its handle, and what `#[invalidates]` and `#[cache_put]` do with it |
 //! | `all_entries.rs` | operations on all entries of an annotated function |
-//! | `named_loader.rs` | loaders that are called by name: runs them, and writes the value as bytes |
 
 pub(super) mod all_entries;
 pub(super) mod entry_ref;
-pub(super) mod named_loader;

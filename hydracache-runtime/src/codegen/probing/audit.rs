@@ -5,9 +5,7 @@ use std::marker::PhantomData;
 
 use serde::Serialize;
 
-use crate::audit::{Compare, Comparer, Comparison, View};
-use crate::entry::content::AnyValue;
-use crate::entry::type_info::value_as;
+use crate::audit::{self, Compare};
 
 /// Whether the closure `L` with the arguments of a call can be copied.
 pub trait Runs<L> {
@@ -44,7 +42,7 @@ macro_rules! probe {
         impl<V: $($bounds)*> $name for $probed {
             #[inline]
             fn __comparison(&self) -> Option<Compare> {
-                $compare
+                crate::__if_audit!({ $compare } { None })
             }
         }
     };
@@ -52,27 +50,24 @@ macro_rules! probe {
 
 probe!(
     /// Selected for values with `PartialEq`.
-    ByPartialEq for &&&PhantomData<V> where [PartialEq + 'static] => Some(&Comparer::Exact(equality::<V>))
+    ByPartialEq for &&&PhantomData<V> where [PartialEq + 'static] => Some(&audit::Comparer::Exact(audit::equality::<V>))
 );
 probe!(
     /// Selected for other values with `Serialize`.
     BySerialize for &&PhantomData<V> where [Serialize + 'static] =>
-        Some(&Comparer::ByView(|value| View::serialized(value_as::<V>(value))))
+        Some(&audit::Comparer::ByView(|value| audit::View::serialized(crate::entry::type_info::value_as::<V>(value))))
 );
 probe!(
     /// Selected for other values with `Debug`.
     ByDebug for &PhantomData<V> where [Debug + 'static] =>
-        Some(&Comparer::ByView(|value| View::printed(value_as::<V>(value))))
+        Some(&audit::Comparer::ByView(|value| audit::View::printed(crate::entry::type_info::value_as::<V>(value))))
 );
 probe!(
     /// Selected for all other values.
     CannotCompare for PhantomData<V> where [Sized] => None
 );
 
-fn equality<V: PartialEq + 'static>(one: &AnyValue, other: &AnyValue) -> Comparison {
-    if value_as::<V>(one) == value_as::<V>(other) {
-        Comparison::Same
-    } else {
-        Comparison::Differs(Vec::new())
-    }
+/// Takes the closure of `audit_by` in a program without the audit.
+pub fn no_comparison<'a, V: 'a, R: PartialEq + Debug>(_: impl Fn(&'a V) -> R) -> Option<Compare> {
+    None
 }

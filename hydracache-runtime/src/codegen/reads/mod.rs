@@ -8,7 +8,6 @@
 //! | `load.rs` | the load of an annotated function after a miss: adoptable, in the task of the caller, or blocking |
 //! | `refresh.rs` | the background refresh of an annotated function: refresh-ahead and stale-while-revalidate |
 //! | `request.rs` | `fetch` and `refresh`: calls of the annotated function that ask its look-up for something special |
-//! | `sent_arguments.rs` | the arguments of a `loader` as bytes |
 
 mod hot_cache;
 pub(super) mod load;
@@ -16,4 +15,3 @@ pub(super) mod locate;
 pub(super) mod lookup;
 pub(super) mod refresh;
 pub(super) mod request;
-pub(super) mod sent_arguments;

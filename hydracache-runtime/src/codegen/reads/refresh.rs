@@ -2,7 +2,6 @@
 
 use super::load::{Load, Pending, Prepared, returns};
 use super::locate::{Missed, ops_of};
-use super::sent_arguments::ArgumentsToSend;
 use crate::base::platform::MaybeSend;
 use crate::base::sync::Arc;
 use crate::codegen::function::Values;
@@ -145,13 +144,6 @@ impl<F> std::fmt::Debug for Refresh<F> {
 }
 
 impl<F: CachedFn> Refresh<F> {
-    /// See [`Load::at_owner`](crate::codegen::Load::at_owner).
-    #[must_use]
-    pub fn at_owner(mut self, write: impl FnOnce(&mut ArgumentsToSend)) -> Self {
-        self.due.miss.find_owner(self.due.values.site, write);
-        self
-    }
-
     /// See [`Load::keyed_by`](crate::codegen::Load::keyed_by).
     #[must_use]
     pub fn keyed_by(mut self, write_key: impl Fn(&mut KeyBuf) + Send + 'static) -> Self {

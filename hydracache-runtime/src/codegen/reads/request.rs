@@ -13,7 +13,7 @@ use crate::codegen::{CachedFn, Entries, OutputOf, Returned};
 use crate::entry::cached::Origin;
 use crate::functions::descriptors::call_site::CallSite;
 use crate::key::Key;
-use crate::sharing::cluster::PeerValue;
+use crate::key::digest::fingerprint_of_key;
 
 /// What a look-up is asked for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -37,7 +37,7 @@ thread_local! {
 #[derive(Debug, Clone, Copy)]
 pub(in crate::codegen) struct Report {
     origin: Option<Origin>,
-    /// See [`PeerValue::fingerprint`](crate::PeerValue::fingerprint).
+    /// See [`fingerprint_of_key`].
     pub(in crate::codegen) key: Option<u64>,
 }
 
@@ -50,7 +50,7 @@ impl Report {
     #[inline(never)]
     fn add(origin: Option<Origin>, key: Option<&str>) {
         REPORTED.with(|reported| {
-            reported.set(Self { origin, key: key.map(PeerValue::fingerprint_of).or(reported.get().key) });
+            reported.set(Self { origin, key: key.map(fingerprint_of_key).or(reported.get().key) });
         });
     }
 

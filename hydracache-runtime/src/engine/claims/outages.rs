@@ -23,7 +23,7 @@ impl Claim {
         let Some((entry, is_verified)) = engine.stale_fallback(key.as_ref(), policy) else { return };
         let now = engine.now();
         let is_stale = now >= entry.fresh_until();
-        let is_served = is_verified || engine.config().serves_unverified_stale;
+        let is_served = is_verified || engine.config().sharing.serves_unverified_stale;
         if !is_stale || !is_served {
             return;
         }

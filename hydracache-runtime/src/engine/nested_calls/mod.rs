@@ -52,7 +52,7 @@ impl Engine {
         // waits for a lock of `std`.
         let version_table = KeyVersionTable::new(
             Arc::clone(&self.config.clock),
-            self.config.lease.as_ref(),
+            self.config.sharing.lease.as_ref(),
             Arc::clone(&self.reader_leases),
             Arc::clone(&self.windows) as _,
             Arc::clone(&self.validity.tags.log),

@@ -65,6 +65,10 @@ pub(crate) enum Fact<'a> {
         entries: Option<u64>,
         by: Initiator<'a>,
     },
+    /// A caller has waited in `catch_up`.
+    CatchUp {
+        nanos: u64,
+    },
 }
 
 /// What an invalidation names.

@@ -11,7 +11,7 @@ impl Engine {
     /// Whether entries get the tags of their digests. A cache that hears of no other process is spared that.
     #[inline]
     fn uses_digests(&self) -> bool {
-        self.remote().is_some() && !self.config.has_tier_that_hides_keys && has_memory_only()
+        self.remote().is_some() && !self.config.sharing.has_tier_that_hides_keys && has_memory_only()
     }
 
     /// The tag by which other processes invalidate this key. `None` if they name the key itself.

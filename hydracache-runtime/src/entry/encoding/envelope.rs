@@ -1,22 +1,14 @@
 //! The header around the bytes of a value: it names their codec and their type, and has a checksum.
 
 use bytes::Bytes;
-use xxhash_rust::xxh3::{Xxh3, xxh3_64};
+use xxhash_rust::xxh3::xxh3_64;
 
-use super::codec::CodecError;
+use super::CodecError;
 use crate::base::error::{Error, ErrorKind};
 
 const MAGIC: [u8; 2] = *b"HC";
 const FORMAT: u8 = 1;
 const HEADER: usize = 2 + 1 + 1 + 8 + 8;
-
-/// Identifies a type and the version of its function in the header.
-pub(crate) fn fingerprint(type_name: &str, version: u32) -> u64 {
-    let mut hash = Xxh3::new();
-    hash.update(type_name.as_bytes());
-    hash.update(&version.to_le_bytes());
-    hash.digest()
-}
 
 /// Adds the header to the payload that `write` appends.
 ///

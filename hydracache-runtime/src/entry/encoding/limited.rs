@@ -20,8 +20,7 @@ use serde::de::{DeserializeSeed, Deserializer, EnumAccess, MapAccess, SeqAccess,
 use crate::base::sync::stack::grow_stack;
 use crate::entry::numbers::Kind;
 
-/// The maximum number of options, lists, maps, structs and enums inside each other.
-pub(super) const MAX_DEPTH: u32 = 256;
+use crate::entry::parts::{CodecError, MAX_DEPTH};
 
 /// The stack may grow after this many levels. A level needs about 7 KiB without optimisation.
 const LEVELS_PER_CHECK: u32 = 16;
@@ -50,7 +49,7 @@ pub(super) enum Exceeded {
 impl fmt::Display for Exceeded {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Depth => write!(f, "the value is nested more than {MAX_DEPTH} levels deep"),
+            Self::Depth => write!(f, "{}", CodecError::too_deep()),
             Self::Elements => {
                 write!(f, "the value has more than {MAX_EMPTY_ELEMENTS} list elements without content")
             }

@@ -13,46 +13,16 @@
 //! - a skipped field next to or after a field that `skip_serializing_if` has omitted, unless that is an
 //!   option, a number, a `bool`, a string or a collection.
 
-use std::any::type_name;
 use std::fmt;
 
-use super::codec::{CacheCodec, CodecError};
+use super::CodecError;
+use super::codec::CacheCodec;
 use super::narrow::{Measured, measure};
 use super::{Read, debug_text, read_with, serializable, shape};
-use crate::base::sync::PlainMutex;
-use crate::base::type_names::{is_only_of_std, path_of, paths_outside_std};
+use crate::base::type_names::{is_only_of_std, paths_outside_std};
 use crate::entry::Unfinished;
+use crate::entry::shared_anyway::is_shared_anyway;
 use crate::key::definitions::StoredEntity;
-
-static SHARED_ANYWAY: PlainMutex<Vec<&'static str>> = PlainMutex::new(Vec::new());
-
-/// Lets values with a `T` leave their process, although serde skips a field of `T`, or although `T` has
-/// neither `PartialEq` nor `Debug` to check that. Other processes get the default of a skipped field.
-///
-/// Call it at start-up in each process. `T` is the type that the warning names, or the whole cached type. A
-/// generic struct needs type arguments here, and is then shared with any arguments.
-///
-/// A value that differs by `PartialEq` still stays in its process. So does one that has only `Debug`, and
-/// differs by that. With both traits, `Debug` is no longer compared once this was called for the cached type,
-/// or for each type in its name that is not of `std`. That also makes its stores faster.
-///
-/// ```
-/// # mod hydracache { pub use hydracache_runtime as value; }
-/// #[derive(Clone, serde::Serialize, serde::Deserialize)]
-/// struct Article {
-///     markdown: String,
-///     #[serde(skip)]
-///     html: std::sync::OnceLock<String>,
-/// }
-///
-/// hydracache::value::share_anyway::<Article>();
-/// ```
-pub fn share_anyway<T: ?Sized>() {
-    let mut all = SHARED_ANYWAY.lock();
-    if !all.contains(&type_name::<T>()) {
-        all.push(type_name::<T>());
-    }
-}
 
 /// A struct with a field that is not in its bytes.
 pub(super) struct Skipped {
@@ -63,7 +33,8 @@ pub(super) struct Skipped {
 
 /// Decodes a value of the type `name`, and finds the structs in it that have a skipped field.
 pub(super) fn read(
-    (read_value, name): (Read, &str),
+    read_value: Read,
+    name: &str,
     bytes: &[u8],
     codec: &dyn CacheCodec,
 ) -> Result<(Unfinished, Vec<Skipped>), CodecError> {
@@ -71,7 +42,7 @@ pub(super) fn read(
     if is_only_of_std(name) {
         return Ok((super::read(read_value, bytes, codec)?, Vec::new()));
     }
-    let (value, found) = read_and_measure((read_value, name), bytes, codec, &[]);
+    let (value, found) = read_and_measure(read_value, name, bytes, codec, &[]);
     let value = value?;
     if found.is_empty() {
         return Ok((value, found));
@@ -82,14 +53,15 @@ pub(super) fn read(
         return Ok((value, found));
     }
     // If a type refuses the stand-in for such a field, what was measured until then still counts.
-    let (_, still_found) = read_and_measure((read_value, name), bytes, codec, &omitted);
+    let (_, still_found) = read_and_measure(read_value, name, bytes, codec, &omitted);
     Ok((value, still_found))
 }
 
 /// Decodes a value once, with stand-ins for the `omitted` fields. Returns the result, and the structs with a
 /// skipped field that the program has not allowed.
 fn read_and_measure(
-    (read_value, name): (Read, &str),
+    read_value: Read,
+    name: &str,
     bytes: &[u8],
     codec: &dyn CacheCodec,
     omitted: &[&'static str],
@@ -100,23 +72,19 @@ fn read_and_measure(
     (value, all.filter(|skipped| !is_shared_anyway(name, skipped.within.path)).collect())
 }
 
-/// Whether [`share_anyway`] was called for the whole cached type, or for this struct in it.
-fn is_shared_anyway(cached_type: &str, path_of_struct: &str) -> bool {
-    SHARED_ANYWAY.lock().iter().any(|allowed| *allowed == cached_type || path_of(allowed) == path_of_struct)
-}
-
-/// A type in `cached_type` that may skip a field, and for which [`share_anyway`] was not called.
+/// A type in `cached_type` that may skip a field, and for which `share_anyway` was not called.
 pub(super) fn first_unvouched(cached_type: &str) -> Option<&str> {
     paths_outside_std(cached_type).find(|path| !is_shared_anyway(cached_type, path))
 }
 
 /// Decodes a value whose writer could not look for skipped fields. Returns an error if it has one.
 pub(super) fn read_or_refuse(
-    of_type: (Read, &str),
+    read_value: Read,
+    name: &str,
     bytes: &[u8],
     codec: &dyn CacheCodec,
 ) -> Result<Unfinished, CodecError> {
-    let (value, found) = read(of_type, bytes, codec)?;
+    let (value, found) = read(read_value, name, bytes, codec)?;
     match found.first() {
         Some(skipped) => Err(CodecError::new(format!("it {skipped}"))),
         None => Ok(value),
@@ -137,7 +105,7 @@ impl Skipped {
         let Measured { path, fields, count, .. } = self.within;
         // `Debug` prints the name of a struct without its modules.
         let name = path.rsplit(':').next().unwrap_or_default();
-        debug_text::shows_empty_extras(text, name, (fields, count))
+        debug_text::shows_empty_extras(text, name, fields, count)
     }
 }
 

@@ -4,14 +4,15 @@
 //! `coverage.rs` tells which functions and writes the audits of the process have not seen. `memoized.rs`
 //! extends an audit to the functions with `#[memoize]`.
 
+#[cfg(feature = "audit")]
 pub(crate) mod coverage;
 pub(super) mod memoized;
 
 use std::cell::RefCell;
 use std::sync::{Arc, LazyLock, OnceLock};
 
-use crate::audit::caches::{auditor, start_audit};
-use crate::audit::{Audit, Auditor, process};
+use crate::audit::caches::start_audit;
+use crate::audit::{Audit, process};
 use crate::engine::Engine;
 use crate::functions::config::HydraCacheConfig;
 
@@ -49,7 +50,8 @@ pub(in crate::functions) fn start(engine: &Arc<Engine>, configured: Option<&Audi
         start_audit(engine, audit);
     }
     // The cache is asked, because the audit that counts may be that of its builder.
-    if auditor(engine).is_some_and(Auditor::is_test) {
+    #[cfg(feature = "audit")]
+    if engine.checker().is_some_and(|checker| checker.is_test()) {
         coverage::report_at_exit();
     }
 }

@@ -105,7 +105,7 @@ impl ReloadCheck {
         }
         for (key, entry) in observe(engine).reloads.take() {
             let namespace = entry.tags.namespace_name();
-            let Some(value) = entry.stored.value_hash(engine.codec()) else {
+            let Some(value) = entry.stored.value_hash(crate::sharing::codec(engine)) else {
                 // A cached error has no value.
                 if entry.stored.value().is_some() {
                     running.by_namespace.entry(namespace.into()).or_default().has_unencodable = true;

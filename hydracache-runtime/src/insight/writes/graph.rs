@@ -6,7 +6,7 @@ use serde::Serialize;
 use super::authors::{name_of, scope_name};
 use crate::functions::descriptors::invalidator::Invalidator;
 use crate::functions::entity::EntityDescriptor;
-use crate::functions::registry::loader::loaders;
+use crate::functions::loaders::loader::loaders;
 use crate::functions::submitted;
 use crate::insight::Insight;
 

@@ -114,7 +114,7 @@ pub(crate) fn invalidate_heard_writes(engine: &Engine) {
 /// Rule 6 for the node of a cluster. Returns `false` if it has flushed the cache, because without its lease
 /// it may have missed an open.
 pub(crate) fn catch_up_in_cluster(engine: &Engine) -> bool {
-    let knows_all = engine.config().lease.as_ref().is_none_or(|lease| lease.is_current());
+    let knows_all = engine.config().sharing.lease.as_ref().is_none_or(|lease| lease.is_current());
     if knows_all {
         invalidate_heard_writes(engine);
     } else if let Some(all) = Announcements::of(engine) {
@@ -196,7 +196,7 @@ impl Announcements {
     /// process that lags would make all others reload.
     fn repair_silent_writes(&self, engine: &Engine, link: &Link) {
         let since = next_id();
-        if engine.config().lease.as_ref().is_some_and(|lease| !lease.is_current()) {
+        if engine.config().sharing.lease.as_ref().is_some_and(|lease| !lease.is_current()) {
             return;
         }
         let read_until = link.progress().map_or_else(Instant::now, |progress| progress.confirmed());

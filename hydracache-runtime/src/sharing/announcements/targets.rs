@@ -83,7 +83,7 @@ pub(super) fn announceable(engine: &Engine, what: &CacheInvalidation) -> CacheIn
         other => other,
     };
     // Such a tier stores no digests either, because a short secret could be guessed from one.
-    if engine.config().has_tier_that_hides_keys
+    if engine.config().sharing.has_tier_that_hides_keys
         && let CacheInvalidation::Key(key) = &what
         && secret::has_secret(Some(engine.id()), key)
     {

@@ -86,7 +86,7 @@ impl SecondTier {
         if self.stays_here(reader.key) {
             return None;
         }
-        let name = self.name_of_value(fingerprint, engine.codec().id(), reader.key);
+        let name = self.name_of_value(fingerprint, crate::sharing::codec(engine).id(), reader.key);
         // The second round reads a record that the first has adopted.
         for _ in 0..2 {
             let read_at = engine.now();

@@ -59,7 +59,8 @@ impl Taker<'_> {
         if is_unfollowed(tier, engine, found) {
             return None;
         }
-        let decoded = self.format.decode(&found.payload, engine.codec(), self.settings.version);
+        let decoded =
+            self.format.decode(&found.payload, crate::sharing::codec(engine), self.settings.version);
         let value = match decoded {
             Ok(value) => value,
             Err(error) => {

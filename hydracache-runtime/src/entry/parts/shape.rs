@@ -13,19 +13,17 @@ use std::sync::LazyLock;
 use serde::ser::{self, Serialize, SerializeSeq as _};
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
-use super::codec::CodecError;
-use super::limited::{Exceeded, MAX_DEPTH};
-use super::without_panic;
+use super::{CodecError, MAX_DEPTH, without_panic};
 use crate::entry::numbers::packing::Serializable;
 use crate::entry::numbers::{Kind, LONG, Packed};
 
 /// The shape of a value.
-pub(super) fn of(value: Serializable<'_>) -> Result<u64, CodecError> {
+pub(crate) fn of(value: Serializable<'_>) -> Result<u64, CodecError> {
     Lists::default().hash_all(value)
 }
 
 /// The shape, and the outline if the value has long lists of numbers.
-pub(super) fn with_outline(value: Serializable<'_>) -> Result<(u64, Option<u64>), CodecError> {
+pub(crate) fn with_outline(value: Serializable<'_>) -> Result<(u64, Option<u64>), CodecError> {
     let lists = Lists::default();
     // Hashing the shape also counts the numbers, which the outline needs.
     let shape = lists.hash_all(value)?;
@@ -35,7 +33,7 @@ pub(super) fn with_outline(value: Serializable<'_>) -> Result<(u64, Option<u64>)
 /// The outline of a value that has this many `numbers` in long lists. Returns `None` if it has none, or if
 /// the outline would leave out another count: a list that only begins with a number would hide its other
 /// elements.
-pub(super) fn outline(value: Serializable<'_>, numbers: usize) -> Option<u64> {
+pub(crate) fn outline(value: Serializable<'_>, numbers: usize) -> Option<u64> {
     if numbers == 0 {
         return None;
     }
@@ -50,7 +48,7 @@ pub(super) fn outline(value: Serializable<'_>, numbers: usize) -> Option<u64> {
 }
 
 /// The names of the fields that `skip_serializing_if` leaves out somewhere in the value.
-pub(super) fn omitted_fields(value: Serializable<'_>) -> Vec<Name> {
+pub(crate) fn omitted_fields(value: Serializable<'_>) -> Vec<Name> {
     let lists = Lists { omitted: Some(RefCell::default()), ..Lists::default() };
     drop(lists.hash_all(value));
     lists.omitted.unwrap_or_default().into_inner()
@@ -70,7 +68,7 @@ pub(crate) fn structs_in(value: &dyn erased_serde::Serialize, parts: usize) -> V
 }
 
 /// Returns an error unless the value has the shape that was `written` with its bytes.
-pub(super) fn check(value: Serializable<'_>, written: u64) -> Result<(), CodecError> {
+pub(crate) fn check(value: Serializable<'_>, written: u64) -> Result<(), CodecError> {
     if of(value)? == written {
         return Ok(());
     }
@@ -198,7 +196,7 @@ impl Shape<'_> {
     fn of_part<T: Serialize + ?Sized>(&self, seed: u64, part: &T) -> Hashed {
         // No codec would read such a deep value, and hashing it could overflow the stack.
         if self.depth > MAX_DEPTH {
-            return Err(CodecError::new(Exceeded::Depth));
+            return Err(CodecError::too_deep());
         }
         if let Some(left) = &self.lists.parts_left {
             if left.get() == 0 {

@@ -1,12 +1,13 @@
 //! The settings of caches.
 
+#[cfg(feature = "sharing")]
+mod in_cluster;
+
 use super::of_functions::no_setting;
 use super::value::Value;
 use super::{HydraCacheConfig, Setting, of_disk};
-use crate::base::error::Error;
 use crate::cache::HydraCache;
 use crate::cache::builder::LocalBuilder;
-use crate::cache::cluster_builder::ClusterBuilder;
 use crate::functions::suggestion::did_you_mean;
 use crate::problem::{Finding, ProblemKind, finding, report};
 
@@ -34,7 +35,7 @@ pub struct RuntimeCache(Form);
 enum Form {
     /// Built by the program, so no setting but `enabled` can change it.
     Built(HydraCache),
-    /// Built by [`RuntimeCache::in_cluster`], with the settings of the configuration.
+    /// Built by `RuntimeCache::in_cluster`, with the settings of the configuration.
     Configured(HydraCache),
     Builder(Box<LocalBuilder>),
 }
@@ -52,30 +53,6 @@ impl From<LocalBuilder> for RuntimeCache {
 }
 
 impl RuntimeCache {
-    /// Applies the settings of the default cache, and joins the cluster.
-    ///
-    /// The problems of the settings are dropped here. [`configured`](Self::configured) finds them again when
-    /// the runtime is built, and lists them with all others.
-    pub(in crate::functions) async fn in_cluster(
-        mut cache: ClusterBuilder,
-        config: &HydraCacheConfig,
-    ) -> Result<Self, Error> {
-        let mut is_on = true;
-        for (setting, written, key) in in_order(config) {
-            let is_ours =
-                ["default", cache.local.own_name()].iter().any(|name| setting.is_for(written, name));
-            if is_ours && key == "enabled" {
-                is_on = setting.is_on(&mut Vec::new());
-            } else if is_ours && SETTINGS.contains(&key) {
-                cache.local = changed(cache.local, setting, key, &mut Vec::new());
-            }
-        }
-        if !is_on || !config.is_enabled(&mut Vec::new()) {
-            cache.local = cache.local.enabled(false);
-        }
-        Ok(Self(Form::Configured(cache.start().await?)))
-    }
-
     /// Forgets that the cache was built with a configuration. Call it for a new configuration: the cache
     /// already runs, and has not seen those settings.
     pub(in crate::functions) fn unconfigured(self) -> Self {

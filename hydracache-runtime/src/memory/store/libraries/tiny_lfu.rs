@@ -13,10 +13,11 @@ use std::mem::{self, ManuallyDrop};
 
 use mini_moka::sync::{Cache, ConcurrentCacheExt};
 
-use super::{Capacity, Displaced, KeyHash, Store};
+use super::KeyHash;
 use crate::base::sync::{Arc, AtomicBool, AtomicU64, Mutex, Ordering, thread_local};
 use crate::entry::Entry;
 use crate::key::{KeyRef, StoreKey};
+use crate::memory::store::{Capacity, Displaced, Store};
 
 pub(crate) struct TinyLfuStore {
     cache: Cache<StoreKey, Arc<Slot>, KeyHash>,

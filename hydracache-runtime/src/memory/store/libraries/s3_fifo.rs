@@ -9,9 +9,10 @@ use std::sync::Arc;
 use quick_cache::sync::Cache;
 use quick_cache::{Lifecycle, OptionsBuilder, Weighter};
 
-use super::{Capacity, Displaced, KeyHash, Store};
+use super::KeyHash;
 use crate::entry::Entry;
 use crate::key::{KeyRef, StoreKey};
+use crate::memory::store::{Capacity, Displaced, Store};
 
 /// The part of a shard for frequently used ("hot") entries. It also limits the size of one entry.
 const HOT_SHARE: f64 = 0.97;

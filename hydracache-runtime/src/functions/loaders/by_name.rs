@@ -1,73 +1,18 @@
-//! [`Registry`]: all annotated functions and types of the program.
-//!
-//! | file | contains |
-//! |---|---|
-//! | `loader.rs` | the descriptor of a `#[cached]` function with `loader`, which can be called by its name |
-//! | `for_peers.rs` | lets other nodes of a cluster call these functions |
-
-pub(crate) mod for_peers;
-pub(crate) mod loader;
+//! Calls a function with `loader` by its name.
 
 use bytes::Bytes;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
+use super::loader::{Loader, Loading, decode, encode, loaders};
 use crate::base::error::{CacheResult, Error, ErrorKind};
-use crate::functions::descriptors::call_site::CallSite;
-use crate::functions::descriptors::invalidator::Invalidator;
-use crate::functions::entity::EntityDescriptor;
-use crate::functions::registry::loader::{Loader, Loading, decode, encode, loaders};
+use crate::functions::registry::Registry;
 use crate::functions::runtime::Runtime;
-use crate::functions::submitted;
 
-/// Lists everything that is annotated in this program, including linked library crates. Nothing needs to be
-/// called first.
+/// # Call functions by name
 ///
-/// ```
-/// # mod hydracache { pub use hydracache_runtime as registry; }
-/// use hydracache::registry::Registry;
-///
-/// for function in Registry::of_this_program().functions() {
-///     println!("{} in {}", function.name(), function.module());
-/// }
-/// ```
-#[derive(Debug, Clone, Default)]
-pub struct Registry(Option<Runtime>);
-
-/// # List and call functions by name
-impl Runtime {
-    /// The registry of this program. [`Registry::load`] then uses this runtime.
-    pub fn registry(&self) -> Registry {
-        Registry(Some(self.clone()))
-    }
-}
-
+/// These methods need the `sharing` feature.
 impl Registry {
-    /// The registry of this program. [`load`](Self::load) uses the runtime that is current when it is called.
-    pub fn of_this_program() -> Self {
-        Self(None)
-    }
-
-    /// All functions with `#[cached]`, sorted by name.
-    pub fn functions(&self) -> impl ExactSizeIterator<Item = &'static CallSite> + use<> {
-        submitted::functions().iter().copied()
-    }
-
-    /// The function with this name. If there are several versions, the lowest one.
-    pub fn function(&self, name: &str) -> Option<&'static CallSite> {
-        self.functions().find(|site| site.name() == name)
-    }
-
-    /// All types with `#[derive(HydraCacheEntity)]`, sorted by entity name.
-    pub fn entities(&self) -> impl ExactSizeIterator<Item = &'static EntityDescriptor> + use<> {
-        submitted::entities().into_iter()
-    }
-
-    /// All `#[invalidates]` and `#[cache_put]` attributes, sorted by source location.
-    pub fn invalidators(&self) -> impl ExactSizeIterator<Item = &'static Invalidator> + use<> {
-        submitted::invalidators().into_iter()
-    }
-
     /// All functions with `loader`, sorted by name.
     pub fn loaders(&self) -> impl ExactSizeIterator<Item = &'static Loader> + use<> {
         loaders().iter().copied()
@@ -116,7 +61,7 @@ impl Registry {
     }
 
     /// Starts a loader. Poll the future in a scope of the runtime.
-    pub(in crate::functions) fn begin_load(
+    pub(super) fn begin_load(
         &self,
         name: &str,
         version: u32,
@@ -134,11 +79,6 @@ impl Registry {
         let runtime = self.runtime();
         let loading = loader.begin(&runtime, arguments)?;
         Ok((runtime, loading))
-    }
-
-    /// The runtime that loads use.
-    pub(in crate::functions) fn runtime(&self) -> Runtime {
-        self.0.clone().unwrap_or_else(Runtime::current)
     }
 }
 

@@ -1,13 +1,92 @@
-//! [`HydraCache`] as a node of a cluster.
+//! The methods of [`HydraCache`] that need the `sharing` feature.
 
-use super::HydraCache;
+use bytes::Bytes;
+
 use super::cluster_builder::ClusterBuilder;
 use crate::base::error::CacheResult;
+use crate::cache::HydraCache;
+use crate::engine::FillToken;
+use crate::entry::options::CacheOptions;
+use crate::invalidation::receipt::WriteReceipt;
 use crate::sharing::cluster::{
     ClusterDiagnostics, ClusterDiscoveryDiagnostics, ClusterMembershipEvents, ClusterNode,
     ClusterOwnershipDiagnostics, ClusterRole,
 };
 use crate::sharing::session;
+use crate::sharing::tier_protocol::tier_status;
+use crate::sharing::tier_storage::TierStatus;
+
+/// # Read and store bytes
+impl HydraCache {
+    /// Returns the value as bytes: the encoded value in an envelope with its shape and a checksum.
+    ///
+    /// The value is encoded on the first call. The bytes are kept for later calls.
+    ///
+    /// # Errors
+    ///
+    /// [`NotEncodable`](crate::ErrorKind::NotEncodable) for a memory-only value.
+    /// [`Encode`](crate::ErrorKind::Encode) if the codec fails, or if the value does not come back equal from
+    /// its bytes.
+    pub async fn get_encoded(&self, key: impl AsRef<str>) -> CacheResult<Option<Bytes>> {
+        self.ops().get_encoded(key.as_ref())
+    }
+
+    /// Stores bytes that [`get_encoded`](Self::get_encoded) has returned, from this cache or another one.
+    ///
+    /// The first typed read decodes them. If they are not a value of the requested type, that read is a miss.
+    ///
+    /// # Errors
+    ///
+    /// [`Decode`](crate::ErrorKind::Decode) if the envelope is damaged or unknown: the previous value is
+    /// still cached. Otherwise as [`put`](Self::put).
+    pub fn put_encoded(
+        &self,
+        key: impl AsRef<str>,
+        bytes: impl Into<Bytes>,
+        options: CacheOptions,
+    ) -> WriteReceipt {
+        self.ops().put_encoded(key.as_ref(), bytes.into(), &options)
+    }
+
+    /// As [`fill`](Self::fill), for bytes from [`get_encoded`](Self::get_encoded).
+    ///
+    /// # Errors
+    ///
+    /// As [`fill`](Self::fill) and [`put_encoded`](Self::put_encoded).
+    pub fn fill_encoded(
+        &self,
+        token: &FillToken,
+        bytes: impl Into<Bytes>,
+        options: CacheOptions,
+    ) -> CacheResult<bool> {
+        self.ops().fill_encoded(token, bytes.into(), &options)
+    }
+}
+
+/// # Inspect the second tier
+impl HydraCache {
+    /// The state of the second tier; `None` without one. See
+    /// [`LocalBuilder::tier`](crate::LocalBuilder::tier).
+    pub fn tier_status(&self) -> Option<TierStatus> {
+        tier_status(&self.engine)
+    }
+
+    /// The disk tier of the cache, with the folder and the limit that settings have given it; `None` without
+    /// one. Needs the feature `disk`.
+    ///
+    /// ```
+    /// # use hydracache_runtime as hydracache;
+    /// if let Some(disk) = hydracache::Runtime::current().default_cache().disk() {
+    ///     println!("{}", disk.info()?);
+    /// }
+    /// # Ok::<(), hydracache_runtime::Error>(())
+    /// ```
+    #[cfg(feature = "disk")]
+    pub fn disk(&self) -> Option<&crate::sharing::tier_storage::DiskTier> {
+        let tier: &dyn std::any::Any = crate::sharing::tier_protocol::tier_of(&self.engine)?;
+        tier.downcast_ref()
+    }
+}
 
 /// # Join a cluster
 impl HydraCache {

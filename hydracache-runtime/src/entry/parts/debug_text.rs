@@ -21,7 +21,7 @@ enum Numbers {
 
 /// The names of the fields on the way to the first difference, such as `owner.password`. `None` if there is
 /// no difference. The result contains no data, because it is logged.
-pub(super) fn difference(mut one: &str, mut other: &str) -> Option<String> {
+pub(crate) fn difference(mut one: &str, mut other: &str) -> Option<String> {
     if one == other {
         return None;
     }
@@ -38,7 +38,7 @@ pub(super) fn difference(mut one: &str, mut other: &str) -> Option<String> {
 
 /// Whether the text shows the struct `name` with more than the `count` fields that serde writes, and these
 /// with empty values. A mask such as `"***"` is not empty. `written` has the names that serde uses.
-pub(super) fn shows_empty_extras(text: &str, name: &str, (written, count): (&[&str], usize)) -> bool {
+pub(crate) fn shows_empty_extras(text: &str, name: &str, written: &[&str], count: usize) -> bool {
     let Some(items) = fields_of(text, name) else { return false };
     // `finish_non_exhaustive` prints `..` in place of the fields that it hides.
     let hides_fields = items.iter().any(|item| item.text.trim() == "..");

@@ -10,7 +10,7 @@ use crate::base::error::{CacheResult, Error, ErrorKind};
 use crate::codegen::diagnostics::bounds::GivenSent;
 use crate::entry::encoding::{CacheCodec as _, MessagePackCodec, ReadValue};
 use crate::functions::descriptors::call_site::CallSite;
-use crate::functions::registry::loader::{decode_first, loaders, no_rest};
+use crate::functions::loaders::loader::{decode_first, loaders, no_rest};
 use crate::functions::runtime::Runtime;
 
 /// Stands before arguments in MessagePack, each of which has its length. The run of `0xff` is too long for

@@ -26,7 +26,7 @@ pub(crate) struct DebugText {
 }
 
 impl Bounds {
-    pub(super) const fn of_bytes(bytes: usize) -> Self {
+    pub(crate) const fn of_bytes(bytes: usize) -> Self {
         Self { bytes, pieces: usize::MAX }
     }
 
@@ -43,7 +43,7 @@ impl Bounds {
 
     /// Passes each piece of the text to `sink`, including the first one that exceeds a bound. Fails if there
     /// is such a piece. The `Debug` of a list then still walks its remaining elements, but formats none.
-    pub(super) fn print(self, value: &dyn Debug, sink: &mut dyn FnMut(&str)) -> fmt::Result {
+    pub(crate) fn print(self, value: &dyn Debug, sink: &mut dyn FnMut(&str)) -> fmt::Result {
         let mut writer =
             Writer { sink, bounds: self, bytes: 0, pieces: 0, depth: 0, stack_start: here(), result: Ok(()) };
         write!(writer, "{value:?}")?;

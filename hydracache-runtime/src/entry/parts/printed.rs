@@ -3,8 +3,8 @@
 use std::fmt::Debug;
 
 use super::bounded_debug::Bounds;
+use super::debug_text::{Item, items};
 use super::tree::Tree;
-use crate::entry::encoding::debug_text::{Item, items};
 
 /// The longest text that is compared.
 const MAX_BYTES: usize = 4 << 20;
@@ -33,18 +33,18 @@ const LEFT_OUT: &str = "_";
 
 /// The tree of a value, and whether a part is left out of it. `None` if the text is too large, or if nothing
 /// remains besides the parts that are left out.
-pub(super) fn tree_of(value: &dyn Debug) -> Option<(Tree, bool)> {
+pub(crate) fn tree_of(value: &dyn Debug) -> Option<(Tree, bool)> {
     tree_of_text(&whole_text(value)?)
 }
 
 /// The `Debug` text of a value. `None` if it is too large to compare.
-pub(super) fn whole_text(value: &dyn Debug) -> Option<String> {
+pub(crate) fn whole_text(value: &dyn Debug) -> Option<String> {
     let printed = Bounds::of_bytes(MAX_BYTES).text_of(value);
     if printed.is_cut { None } else { Some(printed.text) }
 }
 
 /// Like [`tree_of`], for a text whose brackets may still be open.
-pub(super) fn tree_of_text(text: &str) -> Option<(Tree, bool)> {
+pub(crate) fn tree_of_text(text: &str) -> Option<(Tree, bool)> {
     let mut reader = Reader::default();
     let mut all = reader.list(items(text));
     let tree = if all.len() == 1 { all.remove(0) } else { Tree::List(all) };

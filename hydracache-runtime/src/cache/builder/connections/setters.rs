@@ -2,14 +2,17 @@
 
 use std::time::Duration;
 
-use super::{LocalBuilder, start};
 use crate::base::sync::Arc;
+use crate::cache::builder::LocalBuilder;
+use crate::entry::encoding::CacheCodec;
 use crate::lease::ClusterLease;
 use crate::sharing::bus::CacheInvalidationBus;
 #[cfg(any(feature = "disk", not(all(target_family = "wasm", target_os = "unknown"))))]
 use crate::sharing::tier_storage::Tier;
 
 /// # Sharing between processes
+///
+/// These methods need the `sharing` feature, which `redis` and `disk` enable.
 impl LocalBuilder {
     /// Connects the cache to other caches, which then apply each other's invalidations (default: no bus).
     ///
@@ -30,19 +33,15 @@ impl LocalBuilder {
     /// Sets the bus, and the function that connects it. Only the setters of a bus or a tier name that
     /// function, so the linker drops it from other programs.
     pub(crate) fn with_bus(mut self, bus: Arc<dyn CacheInvalidationBus>) -> Self {
-        self.bus = Some(bus);
-        self.connect = Some(start::connect);
+        self.connections.bus = Some(bus);
+        self.connections.connect = Some(super::connect);
         self
-    }
-
-    pub(crate) fn has_bus(&self) -> bool {
-        self.bus.is_some()
     }
 
     /// Sets the name of this cache on the bus, in events and in errors. At most 255 bytes. By default a
     /// unique name is generated.
     pub fn invalidation_node_id(mut self, id: impl Into<String>) -> Self {
-        self.node_id = Some(id.into());
+        self.connections.node_id = Some(id.into());
         self
     }
 
@@ -66,46 +65,15 @@ impl LocalBuilder {
     /// [`invalidation_bus`](Self::invalidation_bus).
     #[cfg(not(all(target_family = "wasm", target_os = "unknown")))]
     pub fn tier(mut self, tier: impl Tier) -> Self {
-        self.tier = Some(Arc::new(tier));
-        self.connect = Some(start::connect);
+        self.connections.tier = Some(Arc::new(tier));
+        self.connections.connect = Some(super::connect);
         self
     }
 
     /// The second tier, for a configuration that changes it.
     #[cfg(feature = "disk")]
     pub(crate) fn own_tier(&self) -> Option<&dyn Tier> {
-        self.tier.as_deref()
-    }
-
-    /// Sets how long a call of the second tier may take (default 250 milliseconds, and a minute on the disk).
-    /// Then the value is loaded. A value that takes longer to fetch is not shared, and is reported as
-    /// `kept_from_tier`. Operators can change this setting without a build.
-    ///
-    /// With a bus or in a cluster, it limits only [`catch_up`](crate::HydraCache::catch_up), `try_catch_up`,
-    /// and the wait of a write for its [announcement](Self::announce_writes).
-    pub fn tier_timeout(mut self, limit: Duration) -> Self {
-        self.tier_timeout = Some(limit);
-        self
-    }
-
-    /// Sets whether a write tells the other processes its targets before its body. The default is `true` for
-    /// `RedisTier`, the disk, `RedisBus`, `NatsBus` and a cluster, and `false` for other buses. Other tiers
-    /// cannot do it. Operators can change this setting without a build.
-    ///
-    /// If the process dies between a commit and its invalidation, the others then invalidate the targets, at
-    /// most five seconds after the [`abandoned_write_timeout`](Self::abandoned_write_timeout). And
-    /// [`catch_up`](crate::HydraCache::catch_up) in another process shows what a running write has committed.
-    ///
-    /// It costs each write one more round trip, which a sequential import can save with `false`. Such a cache
-    /// still repairs the writes of others.
-    ///
-    /// ```
-    /// # use hydracache_runtime as hydracache;
-    /// let for_an_import = hydracache::HydraCache::local().announce_writes(false);
-    /// ```
-    pub fn announce_writes(mut self, announces: bool) -> Self {
-        self.announces_writes = Some(announces);
-        self
+        self.connections.tier.as_deref()
     }
 
     /// Sets how long the second tier keeps a value at most (default 24 hours, and no limit on the disk; at
@@ -121,7 +89,7 @@ impl LocalBuilder {
     /// # drop(cache.build());
     /// ```
     pub fn tier_max_ttl(mut self, limit: Duration) -> Self {
-        self.tier_max_ttl = Some(limit);
+        self.connections.tier_max_ttl = Some(limit);
         self
     }
 
@@ -131,7 +99,7 @@ impl LocalBuilder {
     /// This is how long other processes can return a value after it was invalidated, if their connection is
     /// interrupted. A tier that does not report changes is asked again after each lease.
     pub fn near_lease(mut self, lease: Duration) -> Self {
-        self.near_lease = lease;
+        self.connections.near_lease = lease;
         self
     }
 
@@ -147,7 +115,7 @@ impl LocalBuilder {
     /// let cache = hydracache::HydraCache::local().serve_unverified_stale(true);
     /// ```
     pub fn serve_unverified_stale(mut self, serves: bool) -> Self {
-        self.serves_unverified_stale = serves;
+        self.connections.serves_unverified_stale = serves;
         self
     }
 
@@ -166,7 +134,7 @@ impl LocalBuilder {
     /// let cache = hydracache::HydraCache::local().keep_across_builds(true);
     /// ```
     pub fn keep_across_builds(mut self, keeps: bool) -> Self {
-        self.keeps_across_builds = keeps;
+        self.connections.keeps_across_builds = keeps;
         self
     }
 
@@ -185,7 +153,7 @@ impl LocalBuilder {
     /// let cache = hydracache::HydraCache::local().refresh_all(refresh);
     /// ```
     pub fn refresh_all(mut self, refreshes: bool) -> Self {
-        self.refreshes_all = refreshes;
+        self.connections.refreshes_all = refreshes;
         self
     }
 
@@ -195,17 +163,25 @@ impl LocalBuilder {
     /// The size is that of the encoded value. The compression is LZ4. Values that it does not make clearly
     /// smaller stay as they are.
     pub fn compress_from(mut self, bytes: usize) -> Self {
-        self.compress_from = Some(bytes);
+        self.connections.compress_from = Some(bytes);
+        self
+    }
+
+    /// Sets the codec for values that are stored as bytes (default [`PostcardCodec`](crate::PostcardCodec)).
+    pub fn codec(mut self, codec: impl CacheCodec) -> Self {
+        self.connections.codec = Some(Arc::new(codec));
         self
     }
 
     /// Makes the cache answer only while it has this lease.
-    pub(crate) fn lease(self, lease: Option<Arc<dyn ClusterLease>>) -> Self {
-        Self { lease, ..self }
+    pub(crate) fn lease(mut self, lease: Option<Arc<dyn ClusterLease>>) -> Self {
+        self.connections.lease = lease;
+        self
     }
 
     /// Limits the copies of values that other nodes own.
-    pub(crate) fn near_ttl(self, near_ttl: Duration) -> Self {
-        Self { near_ttl, ..self }
+    pub(crate) fn near_ttl(mut self, near_ttl: Duration) -> Self {
+        self.connections.near_ttl = near_ttl;
+        self
     }
 }

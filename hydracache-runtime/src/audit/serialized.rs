@@ -1,60 +1,13 @@
-//! A value as a tree of strings, in which two values can be compared part by part.
-//!
-//! A format such as JSON would not do: it loses non-string keys, `NaN`, and nested options.
+//! Reads what `Serialize` shows of a value as a [`Tree`].
 
 use std::fmt::{self, Error};
 
 use serde::ser::{self, Serialize};
 
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Tree {
-    Leaf(String),
-    /// The text of a float, and whether it is an `f32`.
-    Float(String, bool),
-    List(Vec<Tree>),
-    /// The name of a variant, or none, and the parts by their step in a path, such as `.name`. They are
-    /// sorted, so the order of a map means nothing.
-    Parts(String, Vec<(String, Tree)>),
-}
+use crate::entry::parts::Tree;
 
-impl Tree {
-    pub(super) fn of<T: Serialize + ?Sized>(value: &T) -> Result<Self, Error> {
-        value.serialize(Builder::default())
-    }
-
-    /// Sorts all lists. serde does not say which of them are sets.
-    pub(super) fn sort(&mut self) {
-        match self {
-            Self::Leaf(_) | Self::Float(..) => {}
-            Self::Parts(_, parts) => parts.iter_mut().for_each(|(_, part)| part.sort()),
-            Self::List(items) => {
-                items.iter_mut().for_each(Self::sort);
-                items.sort();
-            }
-        }
-    }
-}
-
-impl fmt::Display for Tree {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Leaf(text) | Self::Float(text, _) => f.write_str(text),
-            Self::List(items) => {
-                write!(f, "[{}]", items.iter().map(Self::to_string).collect::<Vec<_>>().join(", "))
-            }
-            Self::Parts(name, parts) => {
-                write!(f, "{name}({})", parts.iter().map(named).collect::<Vec<_>>().join(", "))
-            }
-        }
-    }
-}
-
-/// The text of a part, after its name if it has one.
-fn named((step, part): &(String, Tree)) -> String {
-    match step.trim_start_matches('.') {
-        "" => part.to_string(),
-        name => format!("{name}: {part}"),
-    }
+pub(super) fn tree_of<T: Serialize + ?Sized>(value: &T) -> Result<Tree, Error> {
+    value.serialize(Builder::default())
 }
 
 /// A serializer that builds the tree of one value, and collects the parts of that value.
@@ -71,7 +24,7 @@ type Name = &'static str;
 
 impl Builder {
     fn add<T: Serialize + ?Sized>(&mut self, step: String, part: &T) -> fmt::Result {
-        self.parts.push((step, Tree::of(part)?));
+        self.parts.push((step, tree_of(part)?));
         Ok(())
     }
 
@@ -134,11 +87,11 @@ impl ser::Serializer for Builder {
     }
 
     fn serialize_newtype_struct<T: Serialize + ?Sized>(self, _: Name, value: &T) -> Built {
-        Tree::of(value)
+        tree_of(value)
     }
 
     fn serialize_newtype_variant<T: Serialize + ?Sized>(self, _: Name, _: u32, name: Name, of: &T) -> Built {
-        Ok(Tree::Parts(name.to_owned(), vec![(String::new(), Tree::of(of)?)]))
+        Ok(Tree::Parts(name.to_owned(), vec![(String::new(), tree_of(of)?)]))
     }
 
     fn serialize_seq(self, _: Option<usize>) -> Result<Self, Error> {
@@ -214,7 +167,7 @@ impl ser::SerializeMap for Builder {
     type Error = Error;
 
     fn serialize_key<T: Serialize + ?Sized>(&mut self, key: &T) -> fmt::Result {
-        self.key = Tree::of(key)?.to_string();
+        self.key = tree_of(key)?.to_string();
         Ok(())
     }
 

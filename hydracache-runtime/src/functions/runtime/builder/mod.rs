@@ -1,5 +1,8 @@
 //! [`RuntimeBuilder`]: collects the caches and instances, and reports all problems in one error.
 
+#[cfg(feature = "sharing")]
+mod in_cluster;
+
 use std::any::{Any, TypeId, type_name};
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, HashMap};
@@ -9,7 +12,6 @@ use std::sync::Arc;
 use super::{Inner, Runtime};
 use crate::base::error::{Error, ErrorKind};
 use crate::cache::HydraCache;
-use crate::cache::cluster_builder::ClusterBuilder;
 use crate::cache::expression_caches::ExpressionCaches;
 use crate::functions::auditing;
 use crate::functions::checks::{entity_checks, mistakes, tags};
@@ -55,32 +57,6 @@ impl RuntimeBuilder {
     pub fn cache(mut self, cache: impl Into<RuntimeCache>) -> Self {
         self.default = Some(cache.into());
         self
-    }
-
-    /// Like [`cache`](Self::cache), for a cache in a cluster: applies the configuration to it, and joins.
-    ///
-    /// That is the [`config`](Self::config) that was set before, or else the environment.
-    ///
-    /// ```
-    /// # mod hydracache { pub use {hydracache_runtime as cluster, hydracache_runtime::*}; }
-    /// use std::sync::Arc;
-    /// use hydracache::cluster::InMemoryCluster;
-    /// use hydracache::{HydraCache, Runtime};
-    ///
-    /// # async fn example() -> hydracache_runtime::CacheResult<()> {
-    /// let member = HydraCache::member().shared_cluster(Arc::new(InMemoryCluster::new("shop"))).node_id("a");
-    /// Runtime::builder().cluster_cache(member).await?.install()?;
-    /// # Ok(())
-    /// # }
-    /// ```
-    ///
-    /// # Errors
-    ///
-    /// As [`ClusterBuilder::start`].
-    pub async fn cluster_cache(mut self, cache: ClusterBuilder) -> Result<Self, Error> {
-        let config = self.config.get_or_insert_with(HydraCacheConfig::from_environment);
-        self.default = Some(RuntimeCache::in_cluster(cache, config).await?);
-        Ok(self)
     }
 
     /// Adds a cache for functions with `cache = "name"`. Like [`cache`](Self::cache), it takes a cache or its
