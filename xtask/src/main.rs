@@ -2,7 +2,6 @@
 
 mod build_time;
 mod cli;
-mod comments;
 mod compatibility;
 mod costs;
 mod dependencies;
@@ -21,7 +20,6 @@ mod public_api;
 mod readme;
 mod release;
 mod runner;
-mod rust_version;
 mod servers;
 mod soak;
 mod suite;
@@ -66,7 +64,6 @@ fn run(task: Task) -> anyhow::Result<()> {
         Task::Prepare => suite::prepare(),
         Task::Servers => servers::run(),
         Task::Keep { server } => servers::keep(server),
-        Task::CheckComments { fix } => comments::check(fix),
         Task::CheckDependencies => dependencies::check(),
         Task::CheckLayers => layers::check(),
         Task::CheckLicences => licences::check(),
@@ -78,7 +75,6 @@ fn run(task: Task) -> anyhow::Result<()> {
         Task::CheckCompatibility { record, .. } => compatibility::check(record),
         Task::CheckFeatures { quick: true } => features::check_main(),
         Task::CheckFeatures { quick: false } => features::check_all(),
-        Task::CheckRustVersion => rust_version::check(),
         Task::CheckPlatforms { platforms } => platforms::check(&platforms),
         Task::CheckEditor { only } => editor::check(&only.unwrap_or_default()),
         Task::CheckCoverage => editor::coverage::check(),

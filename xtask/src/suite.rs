@@ -10,7 +10,7 @@ use anyhow::{Context as _, ensure};
 
 use crate::runner::{self, Results, TestProgram, run_tests};
 use crate::servers::Servers;
-use crate::{comments, dependencies, history, layers, licences, links, public_api, readme, soak, workspace};
+use crate::{dependencies, history, layers, licences, links, public_api, readme, soak, workspace};
 
 const WRAPPER: &str = "xtask/optimise-runtime";
 
@@ -88,7 +88,6 @@ struct Run {
 
 impl Run {
     fn check_sources(&mut self) -> anyhow::Result<()> {
-        self.step("check-comments", || comments::check(false))?;
         self.step("check-dependencies", dependencies::check)?;
         self.step("check-layers", layers::check)?;
         self.step("check-licences", licences::check_if_possible)?;

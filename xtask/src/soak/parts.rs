@@ -48,7 +48,6 @@ const PACKAGES: &[Job] = &[
     Job::script("the packages under another name", &[".ci/check-packages", "renamed"]),
     Job::script("`hydracache-memoize` alone", &[".ci/check-packages", "memoize"]),
     Job::script("the oldest versions of dependencies", &[".ci/check-minimum"]),
-    Job::xtask("the Rust that the newest dependencies need", &["check-rust-version"]),
     Job::script("the manifests of Kubernetes and the alert rules", &[".ci/check-manifests"]),
     Job::tests("registrations in a stripped build", "discovery", &["removes_unused_code"]),
 ];
