@@ -217,7 +217,7 @@ fn runtime_manifest(member: &Member, found: &mut Vec<Violation>) {
     }
 }
 
-/// The check reads source code, so it works with any version of a driver. Plain `cargo test` runs its tests.
+/// The check reads source code, so it works with any version of a driver.
 fn without_drivers(member: &Member, found: &mut Vec<Violation>) {
     for dependency in member.dependencies.iter().filter(|dependency| does_io(&dependency.name)) {
         let rule = "the check must not depend on a driver; a test that needs one belongs in tests/services";
