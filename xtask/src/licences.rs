@@ -5,15 +5,13 @@ use std::process::Command;
 
 use anyhow::Context as _;
 
+use crate::servers::conda::{Package, REQUIRED};
 use crate::workspace;
 
 const PROGRAM: &str = "cargo-deny";
 
 /// The package of conda-forge, which is ready in seconds. `cargo install` compiles for minutes.
-const PACKAGE: &str = "cargo-deny=0.19";
-
-/// CI sets this variable, so that nothing is left out for lack of a program.
-const REQUIRED: &str = "HYDRACACHE_TEST_ALL_SERVERS";
+const PACKAGE: Package = Package::new("cargo-deny=0.19", PROGRAM);
 
 /// Fails if cargo-deny is missing and cannot be installed.
 pub(crate) fn check() -> anyhow::Result<()> {
@@ -40,19 +38,13 @@ fn run(program: PathBuf) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// The user's cargo-deny, or else one from conda-forge in `target/tools`.
+/// The user's cargo-deny, or else one from conda-forge in `target/servers`.
 fn provide() -> anyhow::Result<PathBuf> {
     if workspace::output(Command::new(PROGRAM).arg("--version")).is_ok() {
         return Ok(PROGRAM.into());
     }
-    let folder = workspace::root().join("target/tools").join(PROGRAM);
-    let program = folder.join("bin").join(PROGRAM);
-    if !program.is_file() {
-        let mut install = Command::new("micromamba");
-        install.args(["create", "--yes", "--override-channels", "--channel", "conda-forge", "--prefix"]);
-        workspace::output(install.arg(folder).arg(PACKAGE)).context(
-            "cargo-deny is missing; install micromamba, or run `cargo install --locked cargo-deny`",
-        )?;
-    }
-    Ok(program)
+    PACKAGE
+        .install()
+        .context("cargo-deny is missing; install micromamba, or run `cargo install --locked cargo-deny`")?;
+    PACKAGE.program().context("the package of conda-forge has no cargo-deny")
 }

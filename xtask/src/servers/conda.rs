@@ -8,8 +8,8 @@ use anyhow::Context as _;
 use super::program;
 use crate::workspace;
 
-/// If this variable is set, a server that cannot be installed is an error. Otherwise its tests are left out.
-const REQUIRED: &str = "HYDRACACHE_TEST_ALL_SERVERS";
+/// If this variable is set, a program that cannot be installed is an error. Otherwise its tests are left out.
+pub(crate) const REQUIRED: &str = "HYDRACACHE_TEST_ALL_SERVERS";
 
 /// A package of conda-forge.
 pub(crate) struct Package {
