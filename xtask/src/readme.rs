@@ -50,7 +50,7 @@ fn plan_demo() -> anyhow::Result<()> {
     plan(without_running(&alias.split(' ').collect::<Vec<_>>()))
 }
 
-/// The same command without starting a program or a browser.
+/// A cargo command with these words that starts no program and no browser.
 fn without_running(words: &[&str]) -> Command {
     let words = words.iter().filter(|word| **word != "--open");
     workspace::cargo(&words.map(|word| if *word == "run" { "build" } else { word }).collect::<Vec<_>>())

@@ -24,6 +24,7 @@ pub(crate) use install::{allow_sudo, ensure_installed as install, may_use_sudo};
 use keeper::Keeper;
 pub(crate) use keeper::Server;
 use postgres::Postgres;
+pub use program::{Process, kill_on_drop};
 
 /// A server, or another program that tests need.
 pub(crate) struct Kind {

@@ -9,7 +9,7 @@ pub(super) struct Form {
     function: &'static str,
     /// An expression that calls the function, in an async block with `db` and `id`.
     call: &'static str,
-    /// The same function without a cache. `None` for such a one.
+    /// The uncached form that this one is compared with. `None` if this one has no cache.
     uncached: Option<&'static Form>,
 }
 

@@ -249,7 +249,7 @@ fn tokio_without_sockets(member: &Member, found: &mut Vec<Violation>) {
 
 /// Features enable `tokio/net`, or `tokio?/net` if they do not enable tokio itself.
 fn is_tokio(name: &str) -> bool {
-    name.strip_suffix('?').unwrap_or(name) == "tokio"
+    name.trim_suffix('?') == "tokio"
 }
 
 fn graph_without_io(graph: &Graph, found: &mut Vec<Violation>) {

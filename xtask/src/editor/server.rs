@@ -4,13 +4,15 @@ use std::cell::{Cell, RefCell};
 use std::collections::HashSet;
 use std::io::{BufRead, BufReader, Write as _};
 use std::path::Path;
-use std::process::{Child, ChildStdin, Command, Stdio};
+use std::process::{ChildStdin, Command, Stdio};
 use std::sync::mpsc::{self, Receiver};
 use std::time::Duration;
 
 use anyhow::{Context as _, bail, ensure};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_encode};
 use serde_json::{Value, json};
+
+use crate::servers::{Process, kill_on_drop};
 
 /// A longer silence is a hang. The start includes a build of the macros.
 const SILENCE: Duration = Duration::from_secs(900);
@@ -21,7 +23,7 @@ const OVERTAKEN: [i64; 2] = [-32801, -32802];
 const ATTEMPTS: usize = 100;
 
 pub(super) struct Server {
-    process: Child,
+    process: Process,
     input: ChildStdin,
     messages: Receiver<anyhow::Result<Value>>,
     /// Numbers the requests, and the versions of files.
@@ -35,7 +37,7 @@ impl Server {
     /// Returns when the server has loaded the package in `root`.
     pub(super) fn start(mut command: Command, root: &Path) -> anyhow::Result<Self> {
         command.stdin(Stdio::piped()).stdout(Stdio::piped());
-        let mut process = command.spawn().context("cannot start rust-analyzer")?;
+        let mut process = kill_on_drop(command.spawn().context("cannot start rust-analyzer")?);
         let input = process.stdin.take().expect("it is piped");
         let mut output = BufReader::new(process.stdout.take().expect("it is piped"));
         let (sender, messages) = mpsc::channel();
@@ -119,13 +121,6 @@ impl Server {
             self.send(json!({ "id": id, "result": null }))?;
         }
         Ok(message)
-    }
-}
-
-impl Drop for Server {
-    fn drop(&mut self) {
-        let _ = self.process.kill();
-        let _ = self.process.wait();
     }
 }
 

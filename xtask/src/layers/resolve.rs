@@ -16,7 +16,7 @@ impl Crate {
     /// The module that `from` depends on when it names `path`.
     ///
     /// `crate::HydraCache` is a dependency on the module that defines `HydraCache`, not on the crate root.
-    /// The same holds for re-exports of every other ancestor of `from`: an ancestor and its children are one
+    /// Re-exports of every other ancestor of `from` are followed too: an ancestor and its children are one
     /// module and its parts. Re-exports of other modules are not followed: naming such a module is a
     /// dependency on it.
     pub(super) fn dependency(&self, from: &[String], path: &[String]) -> Path {

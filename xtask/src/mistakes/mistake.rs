@@ -95,7 +95,7 @@ impl Edit {
             Some(("append", file)) => Ok(Self { file: file.into(), old: None, new: body }),
             Some(("edit", file)) => {
                 let (old, new) = body.split_once("\n--- becomes").context("an edit lacks `--- becomes`")?;
-                let new = new.strip_prefix('\n').unwrap_or(new);
+                let new = new.trim_prefix('\n');
                 Ok(Self { file: file.into(), old: Some(old.to_owned()), new: new.to_owned() })
             }
             _ => bail!("`=== {heading}` is not a section; use edit, append, test, report, limit or fix"),

@@ -19,7 +19,7 @@ const REFUSED_FEATURES: [&str; 6] = ["actix-web", "actuator", "metrics", "opente
 
 pub(super) fn test() -> anyhow::Result<()> {
     RUST.install()?;
-    // The same versions as in the workspace. Cargo adds the tools of wasm-bindgen.
+    // The lockfile keeps the versions of the workspace. Cargo adds the tools of wasm-bindgen.
     std::fs::copy(workspace::root().join("Cargo.lock"), package().join("Cargo.lock"))?;
     workspace::run(cargo(&["build", "--target", TARGET])?)?;
     run_cases()?;

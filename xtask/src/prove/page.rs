@@ -9,7 +9,9 @@ use super::tally::Tally;
 
 /// `tallies` has the order of [`RACES`].
 pub(super) fn text(plan: Plan, tallies: &[Tally]) -> String {
-    let lines = |line: fn((&Race, &Tally)) -> String| RACES.iter().zip(tallies).map(line).collect::<String>();
+    let lines = |line: fn(&Race, &Tally) -> String| {
+        RACES.iter().zip(tallies).map(|(race, tally)| line(race, tally)).collect::<String>()
+    };
     let mut total = Tally::default();
     for tally in tallies {
         total.add(*tally);
@@ -70,16 +72,16 @@ For a single race, start them with `cargo xtask servers`, and end the command wi
         build = if plan.is_debug { "the debug build of `cargo xtask test`" } else { "a release build" },
         cores = std::thread::available_parallelism().map_or(1, NonZero::get),
         counts = lines(counts),
-        promises = lines(|(Race { name, promise, how, .. }, _)| format!("| {name} | {promise} | {how} |\n")),
+        promises = lines(|Race { name, promise, how, .. }, _| format!("| {name} | {promise} | {how} |\n")),
         command = command(plan),
-        tests = lines(|(Race { name, program, filter, count: (variable, usual), .. }, _)| {
+        tests = lines(|Race { name, program, filter, count: (variable, usual), .. }, _| {
             let arguments = format!("--test {program} {filter}");
             format!("| {name} | `{}` | `{variable}={usual}` |\n", arguments.trim_end())
         }),
     )
 }
 
-fn counts((race, tally): (&Race, &Tally)) -> String {
+fn counts(race: &Race, tally: &Tally) -> String {
     let numbers = [tally.reads, tally.stale, tally.runs, tally.failures, tally.took.as_secs()].map(grouped);
     format!("| {} | {} s |\n", race.name, numbers.join(" | "))
 }

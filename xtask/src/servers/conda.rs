@@ -46,7 +46,7 @@ impl Package {
             .with_context(|| format!("`{}` cannot be installed with micromamba", self.specification))
     }
 
-    /// The same. Returns `false`, after a warning, if the tests must do without the program.
+    /// Installs the program if it is missing. Returns `false`, after a warning, if the tests must do without.
     pub(crate) fn provide(&self) -> anyhow::Result<bool> {
         match self.install() {
             Err(error) if std::env::var_os(REQUIRED).is_none() => {

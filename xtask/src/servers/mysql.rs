@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context as _, bail};
 
 use super::folder::Folder;
-use super::program::{Process, first_of};
+use super::program::{Process, first_of, kill_on_drop};
 use super::{conda, port, program, user};
 
 /// The user who runs the server if we are root and the user exists.
@@ -72,10 +72,10 @@ fn listen(server: &Path, folder: &Folder, user: Option<&str>, port: u16) -> anyh
     command.stdout(log.try_clone()?).stderr(log);
     let child = command.spawn().with_context(|| format!("cannot start {}", server.display()))?;
 
-    let mut process = Process::new(child);
+    let mut process = kill_on_drop(child);
     let started = Instant::now();
     loop {
-        if let Some(status) = process.ended()? {
+        if let Some(status) = process.try_wait()? {
             bail!("it ended with {status}; {}", folder.end_of_log(port));
         }
         if is_ready(port) {

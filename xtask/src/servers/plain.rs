@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context as _, bail};
 
 use super::folder::Folder;
-use super::program::{Process, first_of};
+use super::program::{Process, first_of, kill_on_drop};
 use super::{port, program};
 
 /// What is particular to one kind of server.
@@ -78,10 +78,10 @@ impl Plain {
         command.args(self.arguments).args(["--port", &port.to_string()]);
         command.stdout(log.try_clone()?).stderr(log);
         let child = command.spawn().with_context(|| format!("cannot start {}", server.display()))?;
-        let mut process = Process::new(child);
+        let mut process = kill_on_drop(child);
         let started = Instant::now();
         while !self.is_ready(port) {
-            if let Some(status) = process.ended()? {
+            if let Some(status) = process.try_wait()? {
                 bail!("it ended with {status}; {}", folder.end_of_log(port));
             }
             if started.elapsed() > START_TIMEOUT {

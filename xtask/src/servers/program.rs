@@ -1,7 +1,8 @@
 //! Finds and runs the programs of a server.
 
+use std::mem::DropGuard;
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, ExitStatus, Stdio};
+use std::process::{Child, Command, Stdio};
 
 use anyhow::{Context as _, bail};
 
@@ -45,26 +46,16 @@ pub(super) fn first_of(names: &[&str]) -> Option<PathBuf> {
     })
 }
 
-/// A process. Dropping it kills it, because nobody needs its data any more.
-pub(super) struct Process(Child);
+/// A process that is killed when it is dropped.
+pub type Process = DropGuard<Child, fn(Child)>;
 
-impl Process {
-    pub(super) fn new(child: Child) -> Self {
-        Self(child)
-    }
-
-    /// The exit status, if the process has exited.
-    pub(super) fn ended(&mut self) -> std::io::Result<Option<ExitStatus>> {
-        self.0.try_wait()
-    }
-}
-
-impl Drop for Process {
-    fn drop(&mut self) {
+/// Guards a process whose data nobody needs afterwards.
+pub fn kill_on_drop(child: Child) -> Process {
+    DropGuard::new(child, |mut child| {
         // Both fail only if the process has already exited.
-        let _ = self.0.kill();
-        let _ = self.0.wait();
-    }
+        let _ = child.kill();
+        let _ = child.wait();
+    })
 }
 
 #[cfg(test)]

@@ -74,7 +74,7 @@ impl Job {
         Self { count: Some((variable, value)), ..self }
     }
 
-    /// The same job with a multiple of its count.
+    /// Multiplies the job's count.
     pub(super) fn times(self, times: u32) -> Self {
         Self { count: self.count.map(|(variable, value)| (variable, value * u64::from(times))), ..self }
     }

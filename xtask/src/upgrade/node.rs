@@ -1,7 +1,7 @@
 //! One running process. It answers each line of its input with one line.
 
 use std::io::{BufRead as _, BufReader, Write as _};
-use std::process::{Child, Command, Stdio};
+use std::process::{Command, Stdio};
 use std::sync::mpsc::{self, Receiver};
 use std::thread;
 use std::time::Duration;
@@ -9,6 +9,7 @@ use std::time::Duration;
 use anyhow::Context as _;
 
 use super::program::Program;
+use crate::servers::{Process, kill_on_drop};
 
 const ANSWER_WITHIN: Duration = Duration::from_secs(60);
 
@@ -17,7 +18,7 @@ pub(super) struct Node {
     pub(super) name: String,
     /// Where the other nodes of a cluster reach it.
     pub(super) address: String,
-    process: Child,
+    process: Process,
     answers: Receiver<String>,
 }
 
@@ -26,7 +27,7 @@ impl Node {
     pub(super) fn start(program: &Program, name: &str, arguments: &[&str]) -> anyhow::Result<Self> {
         let mut command = Command::new(&program.path);
         command.args(["serve", name]).args(arguments).stdin(Stdio::piped()).stdout(Stdio::piped());
-        let mut process = command.spawn()?;
+        let mut process = kill_on_drop(command.spawn()?);
         let output = BufReader::new(process.stdout.take().expect("the standard output is a pipe"));
         let (sender, answers) = mpsc::channel();
         thread::spawn(move || output.lines().map_while(Result::ok).try_for_each(|line| sender.send(line)));
@@ -40,13 +41,5 @@ impl Node {
         let _ = writeln!(self.process.stdin.as_ref().expect("the standard input is a pipe"), "{question}");
         let answer = self.answers.recv_timeout(ANSWER_WITHIN);
         answer.with_context(|| format!("the process `{}` does not answer `{question}`", self.name))
-    }
-}
-
-impl Drop for Node {
-    fn drop(&mut self) {
-        // Both fail only if the process has already exited.
-        let _ = self.process.kill();
-        let _ = self.process.wait();
     }
 }
