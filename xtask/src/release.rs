@@ -10,10 +10,10 @@ use toml_edit::DocumentMut;
 use crate::workspace::{self, output};
 
 /// The commit of the previous release. Rolling deploys start from it, and the workloads are compared with it.
-pub(crate) const PREVIOUS: &str = "567f9520";
+pub const PREVIOUS: &str = "567f9520";
 
 /// The package of the deployed program and of the workloads, in the workspace.
-pub(crate) const PROGRAMS: &str = "tests/compatibility";
+pub const PROGRAMS: &str = "tests/compatibility";
 
 /// The file that is written last. A directory proves nothing: the cache of a CI service deletes files, and
 /// keeps their directories.
@@ -29,7 +29,7 @@ pub(crate) fn ensure_history() -> anyhow::Result<()> {
 }
 
 /// Returns a workspace with the library of a commit, and today's [`PROGRAMS`].
-pub(crate) fn with_todays_programs(commit: &str) -> anyhow::Result<PathBuf> {
+pub fn with_todays_programs(commit: &str) -> anyhow::Result<PathBuf> {
     let root = unpack(commit, &workspace::target()?.join("releases"))?;
     let from = workspace::root().join(PROGRAMS);
     let to = root.join(PROGRAMS);

@@ -3,7 +3,7 @@
 //! Each server has a keeper: a process that stops the server when this program exits, even if it is killed.
 
 mod chromedriver;
-pub(crate) mod conda;
+pub mod conda;
 mod folder;
 mod install;
 mod keeper;
@@ -20,14 +20,16 @@ use std::io;
 use anyhow::Context as _;
 
 use chromedriver::ChromeDriver;
-pub(crate) use install::{allow_sudo, ensure_installed as install, may_use_sudo};
+pub use install::ensure_installed as install;
+pub(crate) use install::{allow_sudo, may_use_sudo};
 use keeper::Keeper;
-pub(crate) use keeper::Server;
+pub use keeper::Server;
 use postgres::Postgres;
 pub use program::{Process, kill_on_drop};
 
 /// A server, or another program that tests need.
-pub(crate) struct Kind {
+#[derive(Debug)]
+pub struct Kind {
     name: &'static str,
     /// The environment variable with the server's URL, for the tests.
     variable: &'static str,
@@ -42,7 +44,7 @@ pub(crate) struct Kind {
 
 impl Kind {
     /// A program that is only installed, so it has no variable and no keeper.
-    pub(crate) const fn tool(
+    pub const fn tool(
         name: &'static str,
         package: &'static str,
         programs: &'static str,
@@ -124,7 +126,8 @@ const NGINX: Kind = Kind::tool("nginx", "nginx-light", "nginx", || has_program("
 const LIBPQ: Kind =
     Kind::tool("libpq", "libpq-dev", "of its development files", postgres::has_client_library);
 
-pub(crate) fn has_program(name: &str) -> bool {
+/// Whether the program is in `PATH` or in the usual directories of servers.
+pub fn has_program(name: &str) -> bool {
     program::first_of(&[name]).is_some()
 }
 
@@ -144,8 +147,8 @@ fn redis_variants() -> anyhow::Result<Vec<(&'static str, String)>> {
 }
 
 /// The running servers. Dropping this stops them. The default has none.
-#[derive(Default)]
-pub(crate) struct Servers {
+#[derive(Debug, Default)]
+pub struct Servers {
     variables: Vec<(&'static str, String)>,
     /// Dropped to stop the servers.
     _keepers: Vec<Keeper>,
@@ -153,7 +156,7 @@ pub(crate) struct Servers {
 
 impl Servers {
     /// Starts every server that has no URL in the environment. Installs missing ones first.
-    pub(crate) fn start() -> anyhow::Result<Self> {
+    pub fn start() -> anyhow::Result<Self> {
         let (running, mut wanted): (Vec<&Kind>, Vec<&Kind>) =
             KINDS.iter().partition(|kind| is_set(std::env::var_os(kind.variable).as_deref()));
         for kind in running {
@@ -188,7 +191,7 @@ impl Servers {
     }
 
     /// As [`start`](Self::start), for the server of this variable alone.
-    pub(crate) fn start_only(variable: &str) -> anyhow::Result<Self> {
+    pub fn start_only(variable: &str) -> anyhow::Result<Self> {
         let kind = KINDS.iter().find(|kind| kind.variable == variable).context("no such server")?;
         if is_set(std::env::var_os(variable).as_deref()) {
             return Ok(Self::default());
@@ -206,14 +209,14 @@ impl Servers {
     }
 
     /// The URL in one of the variables, whether the server was started or was already running.
-    pub(crate) fn url(&self, variable: &str) -> Option<String> {
+    pub fn url(&self, variable: &str) -> Option<String> {
         let started = self.urls().find(|(name, _)| *name == variable).map(|(_, url)| url.to_owned());
         started.or_else(|| std::env::var(variable).ok().filter(|url| !url.is_empty()))
     }
 
     /// The environment variables for the tests: the URLs, and one that makes tests fail instead of skipping
     /// without a URL.
-    pub(crate) fn variables(&self) -> impl Iterator<Item = (&'static str, &str)> {
+    pub fn variables(&self) -> impl Iterator<Item = (&'static str, &str)> {
         self.urls().chain([("HYDRACACHE_TEST_SERVERS", "required")])
     }
 }

@@ -146,8 +146,9 @@ fn documentation_tests() -> Command {
     on_workspace(&["test", "--doc"])
 }
 
-/// These commands share one build. The quick tests and most of the soak use the runtime without optimisation.
-pub(crate) fn on_workspace(arguments: &[&str]) -> Command {
+/// A cargo command for all packages with all features. These commands share one build. The quick tests and
+/// most of the soak use the runtime without optimisation.
+pub fn on_workspace(arguments: &[&str]) -> Command {
     let mut command = workspace::cargo(arguments);
     command.args(["--workspace", "--all-features", "--no-fail-fast"]);
     if cfg!(unix) {

@@ -8,13 +8,13 @@ use anyhow::{Context as _, bail, ensure};
 use cargo_metadata::{CargoOpt, Metadata, MetadataCommand, Package};
 
 /// The folder with the `Cargo.toml` of the workspace.
-pub(crate) fn root() -> PathBuf {
+pub fn root() -> PathBuf {
     let own = Path::new(env!("CARGO_MANIFEST_DIR"));
     own.parent().expect("the xtask package lies in a folder of the workspace").to_path_buf()
 }
 
 /// The files with this extension in a folder and below, without hidden ones and build results.
-pub(crate) fn files(folder: &Path, extension: &str) -> std::io::Result<Vec<PathBuf>> {
+pub fn files(folder: &Path, extension: &str) -> std::io::Result<Vec<PathBuf>> {
     let mut found = Vec::new();
     for entry in std::fs::read_dir(folder)? {
         let entry = entry?;
@@ -33,12 +33,12 @@ pub(crate) fn files(folder: &Path, extension: &str) -> std::io::Result<Vec<PathB
 }
 
 /// A cargo command that runs in the workspace root.
-pub(crate) fn cargo(arguments: &[&str]) -> Command {
+pub fn cargo(arguments: &[&str]) -> Command {
     command(Path::new(&cargo_program()), arguments)
 }
 
 /// A command that runs in the workspace root, and is or starts cargo.
-pub(crate) fn command(program: &Path, arguments: &[&str]) -> Command {
+pub fn command(program: &Path, arguments: &[&str]) -> Command {
     let mut command = Command::new(program);
     command.current_dir(root()).args(arguments);
     // `cargo run` describes xtask in these variables. The build script of `ring` watches them, so all that
@@ -62,7 +62,7 @@ pub(crate) fn has_cargo_subcommand(name: &str) -> bool {
 }
 
 /// Runs a command and shows its output. A failed command is an error.
-pub(crate) fn run(mut command: Command) -> anyhow::Result<()> {
+pub fn run(mut command: Command) -> anyhow::Result<()> {
     let status = command.status().with_context(|| format!("cannot start {}", shown(&command)))?;
     if !status.success() {
         bail!("{} ended with {status}", shown(&command));
@@ -78,7 +78,7 @@ pub(crate) fn shown(command: &Command) -> String {
 }
 
 /// The metadata of all packages, with all features and for all platforms.
-pub(crate) fn metadata() -> anyhow::Result<Metadata> {
+pub fn metadata() -> anyhow::Result<Metadata> {
     MetadataCommand::new()
         .cargo_path(cargo_program())
         .manifest_path(root().join("Cargo.toml"))
@@ -88,7 +88,7 @@ pub(crate) fn metadata() -> anyhow::Result<Metadata> {
 }
 
 /// The folder of the build results.
-pub(crate) fn target() -> anyhow::Result<PathBuf> {
+pub fn target() -> anyhow::Result<PathBuf> {
     Ok(without_dependencies(&root())?.target_directory.into_std_path_buf())
 }
 
@@ -123,12 +123,12 @@ pub(crate) fn specification(package: &Package) -> String {
 }
 
 /// The cargo that started this program, so that `cargo +toolchain xtask` uses that toolchain everywhere.
-pub(crate) fn cargo_program() -> OsString {
+pub fn cargo_program() -> OsString {
     std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into())
 }
 
 /// Runs a command and returns its output. If it fails, the error has its messages.
-pub(crate) fn output(command: &mut Command) -> anyhow::Result<String> {
+pub fn output(command: &mut Command) -> anyhow::Result<String> {
     let output =
         command.output().with_context(|| format!("cannot start {}", command.get_program().display()))?;
     ensure!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr).trim_end());

@@ -1,7 +1,7 @@
 //! The same function with each attribute, and without one in `plain` and `plain_impl`.
 //!
-//! The probes in `xtask/src/editor/probes.rs` find their places by the text of these files, and type in place
-//! of the comments.
+//! The probes in `ui-tests/editor/src/probes.rs` find their places by the text of these files, and type in
+//! place of the comments.
 
 pub mod async_fn;
 pub mod blocking;

@@ -26,7 +26,7 @@ const TEST_FUNCTION: &str = "tests/function";
 
 const SYSTEM_TESTS: &str = "tests/system";
 
-/// Every crate below this directory has the same row.
+/// The crates below this directory share one row, unless they have their own.
 const SERVICES: &str = "tests/services/";
 
 const TRACES: &str = "examples/data";
@@ -46,6 +46,9 @@ const USER_OF_THE_FACADE: &[&str] = &["hydracache"];
 const USER_OF_DATABASES: &[&str] = &["hydracache", "hydracache-db"];
 
 const USER_OF_ALL: &[&str] = &["hydracache", "hydracache-cluster", "hydracache-db"];
+
+/// A suite that xtask starts builds what it tests with cargo, so it starts without compiling the library.
+const SUITE: &[&str] = &["xtask"];
 
 const USER_OF_LIBRARIES: &[&str] =
     &["hydracache", "ui-tests/discovery/forgotten", "ui-tests/discovery/library"];
@@ -104,6 +107,10 @@ const TABLE: &[Row] = &[
         optional: &[],
     },
     Row { folder: "benches/storms", ours: USER_OF_THE_FACADE, optional: &[] },
+    Row { folder: "benches/build-time", ours: SUITE, optional: &[] },
+    Row { folder: "tests/compatibility/upgrade", ours: SUITE, optional: &[] },
+    Row { folder: "tests/services/runner", ours: SUITE, optional: &[] },
+    Row { folder: "ui-tests/editor", ours: SUITE, optional: &[] },
     Row { folder: "xtask", ours: USER_OF_THE_FACADE, optional: &[] },
 ];
 
@@ -167,8 +174,7 @@ pub(crate) fn violations(workspace: &Workspace) -> Vec<Violation> {
 
 /// Checks dependencies between crates of the workspace, including development dependencies.
 fn internal(member: &Member, found: &mut Vec<Violation>) {
-    let listed_as = if member.folder.starts_with(SERVICES) { SERVICES } else { member.folder.as_str() };
-    let Some(row) = TABLE.iter().find(|row| row.folder == listed_as) else {
+    let Some(row) = row_of(&member.folder) else {
         let rule =
             "the crate is in no table: add it to xtask/src/dependencies/rules.rs and to ARCHITECTURE.md";
         found.push(violation(member, "(itself)", rule));
@@ -197,6 +203,11 @@ fn internal(member: &Member, found: &mut Vec<Violation>) {
             ));
         }
     }
+}
+
+fn row_of(folder: &str) -> Option<&'static Row> {
+    let own = TABLE.iter().find(|row| row.folder == folder);
+    own.or_else(|| TABLE.iter().find(|row| row.folder == SERVICES && folder.starts_with(SERVICES)))
 }
 
 /// Checks the dependencies from outside the workspace against a list.

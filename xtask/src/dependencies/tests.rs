@@ -78,6 +78,8 @@ fn each_row_refuses_all_other_crates() {
         ("examples", "hydracache-runtime"),
         ("benches", "hydracache-runtime"),
         ("xtask", "hydracache-db"),
+        ("tests/services/runner", "hydracache"),
+        ("tests/services/forum", "xtask"),
     ] {
         assert_eq!(broken(member(folder, vec![ours(wrong)])), [format!("{folder} -> {wrong}")]);
     }

@@ -12,7 +12,8 @@ use crate::workspace;
 pub(crate) const REQUIRED: &str = "HYDRACACHE_TEST_ALL_SERVERS";
 
 /// A package of conda-forge.
-pub(crate) struct Package {
+#[derive(Debug)]
+pub struct Package {
     /// Several are separated by spaces.
     specification: &'static str,
     program: &'static str,
@@ -23,7 +24,7 @@ pub(super) const REDIS_6: Package = Package::new("redis-server=6", "redis-server
 pub(super) const VALKEY: Package = Package::new("valkey-server=9", "valkey-server");
 
 /// Also has rust-analyzer and the tools for coverage.
-pub(crate) const RUST: Package = Package::new("rust=1.100 rust-src=1.100", "cargo");
+pub const RUST: Package = Package::new("rust=1.100 rust-src=1.100", "cargo");
 
 impl Package {
     pub(crate) const fn new(specification: &'static str, program: &'static str) -> Self {
@@ -36,7 +37,7 @@ impl Package {
     }
 
     /// Installs the program if it is missing.
-    pub(crate) fn install(&self) -> anyhow::Result<()> {
+    pub fn install(&self) -> anyhow::Result<()> {
         if self.program().is_some() {
             return Ok(());
         }
@@ -58,7 +59,7 @@ impl Package {
     }
 
     /// A program of this Rust toolchain, which builds into `target`.
-    pub(crate) fn rust_tool(&self, name: &str, arguments: &[&str], target: &Path) -> anyhow::Result<Command> {
+    pub fn rust_tool(&self, name: &str, arguments: &[&str], target: &Path) -> anyhow::Result<Command> {
         let program = self.program().context("the toolchain is not installed")?;
         let mut command = workspace::command(&program.with_file_name(name), arguments);
         command.env("CARGO", program.with_file_name("cargo")).env("RUSTC", program.with_file_name("rustc"));

@@ -26,7 +26,7 @@ pub(crate) fn may_use_sudo() -> bool {
 }
 
 /// Installs missing servers. If that fails, the error lists them and says what to do.
-pub(crate) fn ensure_installed(kinds: &[&Kind]) -> anyhow::Result<()> {
+pub fn ensure_installed(kinds: &[&Kind]) -> anyhow::Result<()> {
     let missing = || kinds.iter().copied().filter(|kind| !(kind.is_installed)()).collect::<Vec<&Kind>>();
     let absent = missing();
     if absent.is_empty() {

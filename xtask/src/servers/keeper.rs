@@ -18,7 +18,8 @@ const IGNORE_SIGNALS: &str = r#"trap "" HUP INT TERM; exec "$0" keep "$1""#;
 
 /// What a keeper can run.
 #[derive(Debug, Clone, Copy, PartialEq, ValueEnum)]
-pub(crate) enum Server {
+#[expect(missing_docs, reason = "the names say it all, and clap would print a comment for each")]
+pub enum Server {
     Postgres,
     Mariadb,
     Mysql,
@@ -28,6 +29,7 @@ pub(crate) enum Server {
 }
 
 /// A running keeper. Dropping it stops the server and waits for its end.
+#[derive(Debug)]
 pub(super) struct Keeper {
     process: Child,
     output: BufReader<ChildStdout>,
