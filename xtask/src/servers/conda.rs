@@ -8,11 +8,12 @@ use anyhow::Context as _;
 use super::program;
 use crate::workspace;
 
-/// If this variable is set, a server that cannot be installed is an error. Otherwise its tests are left out.
-const REQUIRED: &str = "HYDRACACHE_TEST_ALL_SERVERS";
+/// If this variable is set, a program that cannot be installed is an error. Otherwise its tests are left out.
+pub(crate) const REQUIRED: &str = "HYDRACACHE_TEST_ALL_SERVERS";
 
 /// A package of conda-forge.
-pub(crate) struct Package {
+#[derive(Debug)]
+pub struct Package {
     /// Several are separated by spaces.
     specification: &'static str,
     program: &'static str,
@@ -23,7 +24,7 @@ pub(super) const REDIS_6: Package = Package::new("redis-server=6", "redis-server
 pub(super) const VALKEY: Package = Package::new("valkey-server=9", "valkey-server");
 
 /// Also has rust-analyzer and the tools for coverage.
-pub(crate) const RUST: Package = Package::new("rust=1.100 rust-src=1.100", "cargo");
+pub const RUST: Package = Package::new("rust=1.100 rust-src=1.100", "cargo");
 
 impl Package {
     pub(crate) const fn new(specification: &'static str, program: &'static str) -> Self {
@@ -36,7 +37,7 @@ impl Package {
     }
 
     /// Installs the program if it is missing.
-    pub(crate) fn install(&self) -> anyhow::Result<()> {
+    pub fn install(&self) -> anyhow::Result<()> {
         if self.program().is_some() {
             return Ok(());
         }
@@ -46,7 +47,7 @@ impl Package {
             .with_context(|| format!("`{}` cannot be installed with micromamba", self.specification))
     }
 
-    /// The same. Returns `false`, after a warning, if the tests must do without the program.
+    /// Installs the program if it is missing. Returns `false`, after a warning, if the tests must do without.
     pub(crate) fn provide(&self) -> anyhow::Result<bool> {
         match self.install() {
             Err(error) if std::env::var_os(REQUIRED).is_none() => {
@@ -58,7 +59,7 @@ impl Package {
     }
 
     /// A program of this Rust toolchain, which builds into `target`.
-    pub(crate) fn rust_tool(&self, name: &str, arguments: &[&str], target: &Path) -> anyhow::Result<Command> {
+    pub fn rust_tool(&self, name: &str, arguments: &[&str], target: &Path) -> anyhow::Result<Command> {
         let program = self.program().context("the toolchain is not installed")?;
         let mut command = workspace::command(&program.with_file_name(name), arguments);
         command.env("CARGO", program.with_file_name("cargo")).env("RUSTC", program.with_file_name("rustc"));
