@@ -6,7 +6,6 @@
 use std::fmt::Display;
 use std::sync::LazyLock;
 
-use super::Insight;
 use crate::functions::descriptors::tag_template::TagTemplate;
 use crate::functions::submitted;
 
@@ -36,27 +35,6 @@ impl Audience {
         match self {
             Self::Operator => tag.to_owned(),
             Self::Stranger => template_of_tag(tag).unwrap_or(HIDDEN).to_owned(),
-        }
-    }
-}
-
-impl Insight {
-    /// A stored key, as this reader gets it.
-    pub(crate) fn key_for(&self, audience: Audience, stored: &str) -> String {
-        match (audience, self.keys.function_of_key(stored)) {
-            (Audience::Operator, _) => self.keys.shown(stored).to_owned(),
-            (Audience::Stranger, Some(site)) => {
-                self.keys.shown(&format!("{}{}", site.prefix(), site.key_template())).to_owned()
-            }
-            (Audience::Stranger, None) => HIDDEN.to_owned(),
-        }
-    }
-
-    /// The name of the function with this namespace. Any other namespace is the start of a manual key.
-    pub(crate) fn namespace_for(&self, audience: Audience, namespace: &str) -> String {
-        match self.keys.function(namespace) {
-            Some(site) => site.name().to_owned(),
-            None => audience.reveal(namespace),
         }
     }
 }

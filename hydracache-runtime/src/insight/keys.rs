@@ -7,10 +7,14 @@
 use std::collections::HashMap;
 use std::sync::OnceLock;
 
+use super::audience::{Audience, HIDDEN};
+use crate::dependency::{Kind, Name};
+use crate::engine::Scope;
 use crate::functions::descriptors::call_site::CallSite;
 use crate::functions::descriptors::tag_template::TagTemplate;
 use crate::key::digest::head_of;
-use crate::key::stored;
+use crate::key::tag::implied;
+use crate::key::{in_all_versions, stored};
 
 /// Translates between stored and shown keys.
 #[derive(Debug)]
@@ -76,6 +80,57 @@ impl KeyNames {
         keys.map(|key| stored::of(&key).into_owned()).collect()
     }
 
+    /// A stored key, as this reader gets it.
+    pub(crate) fn key_for(&self, audience: Audience, stored: &str) -> String {
+        match (audience, self.function_of_key(stored)) {
+            (Audience::Operator, _) => self.shown(stored).to_owned(),
+            (Audience::Stranger, Some(site)) => {
+                self.shown(&format!("{}{}", site.prefix(), site.key_template())).to_owned()
+            }
+            (Audience::Stranger, None) => HIDDEN.to_owned(),
+        }
+    }
+
+    /// The name of the function with this namespace. Any other namespace is the start of a manual key.
+    pub(crate) fn namespace_for(&self, audience: Audience, namespace: &str) -> String {
+        match self.function(namespace) {
+            Some(site) => site.name().to_owned(),
+            None => audience.reveal(namespace),
+        }
+    }
+
+    /// What an invalidation names, as this reader gets it.
+    pub(crate) fn target_for(&self, audience: Audience, scope: Scope, target: &str) -> String {
+        match scope {
+            Scope::Tag => audience.tag(target),
+            Scope::Namespace => self.namespace_for(audience, target),
+            Scope::Key | Scope::Prefix => self.key_for(audience, target),
+            Scope::Everything => String::new(),
+        }
+    }
+
+    /// Says that a dependency was invalidated. Backticks mark code.
+    pub(crate) fn because(&self, Name { kind, text }: &Name) -> String {
+        let (first, rest) = text.split_once(':').unwrap_or((text, ""));
+        let site = in_all_versions(first).find_map(|namespace| self.function(&namespace));
+        let name = site.map_or(first, |site| site.function());
+        let what = match (kind, site) {
+            (Kind::Key | Kind::RewrittenKey, Some(site)) => format!("`{name}({})`", arguments(site, rest)),
+            (Kind::Key | Kind::RewrittenKey, None) => format!("the key `{text}`"),
+            (Kind::Tag, _) => match implied::entity_in(text) {
+                Some(entity) => format!("a tag of the entity `{entity}`"),
+                None => format!("the tag `{text}`"),
+            },
+            (Kind::Namespace, _) => format!("all of `{name}`"),
+            (Kind::KeyPrefix, _) => format!("some key of `{name}`"),
+            (Kind::TagPrefix, _) => format!("some tag `{text}:…`"),
+            (Kind::Flush, _) => "a whole cache that it reads".to_owned(),
+            (Kind::AnyTag, _) => "any tag".to_owned(),
+            (Kind::Anything, _) => "something in a cache that it reads".to_owned(),
+        };
+        format!("{what} was invalidated")
+    }
+
     /// Whether no other function can have the same keys as the one at this index.
     fn is_unique(&self, at: usize) -> bool {
         let function = &self.functions[at];
@@ -86,6 +141,19 @@ impl KeyNames {
             !others.any(|(_, other)| other.template.meets(&function.template))
         })
     }
+}
+
+/// The segments of a key that its template does not fix: `42` for `user:42` and the template `user:{id}`.
+fn arguments(site: &CallSite, key: &str) -> String {
+    let mut template = site.key_template().split(':');
+    let mut arguments = Vec::new();
+    for segment in key.split(':') {
+        let written = template.next();
+        if written != Some(segment) {
+            arguments.push(segment);
+        }
+    }
+    arguments.join(", ")
 }
 
 #[cfg(test)]

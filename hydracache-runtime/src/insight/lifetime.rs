@@ -4,9 +4,9 @@ use std::time::Duration;
 
 use serde::Serialize;
 
-use super::Insight;
 use super::numbers::whole_millis;
 use super::rows::subject::Subject;
+use super::watched::WatchedCaches;
 use crate::functions::descriptors::call_site::CallSite;
 
 /// The time to live that a function's new entries get.
@@ -18,19 +18,19 @@ pub(crate) struct TimeToLive {
     ttl_from: Option<&'static str>,
 }
 
-impl Insight {
+impl TimeToLive {
     /// The time to live of a function. The configuration overrides the attribute, and that the cache.
-    pub(crate) fn time_to_live(&self, subject: &Subject) -> TimeToLive {
+    pub(crate) fn of(subject: &Subject, caches: &WatchedCaches) -> Self {
         let configured = subject.state().and_then(|state| state.configured_ttl());
         let (ttl, from) = match (configured, subject.site()) {
             (Some(configured), _) => (Some(configured), "setting"),
             (None, Some(site)) if site.ttl().is_some() => (site.time_to_live().literal(), "attribute"),
             (None, _) => {
-                let known = subject.cache.as_deref().and_then(|name| self.cache(name));
+                let known = subject.cache.as_deref().and_then(|name| caches.get(name));
                 (known.and_then(|known| known.cache.engine.config().default_ttl), "cache")
             }
         };
-        TimeToLive { ttl_ms: finite_millis(ttl), ttl_from: Some(from) }
+        Self { ttl_ms: finite_millis(ttl), ttl_from: Some(from) }
     }
 }
 

@@ -6,10 +6,11 @@
 use hydracache_memoize::__memoize::{Site, sites};
 use serde::Serialize;
 
-use super::Insight;
+#[derive(Default)]
+pub(super) struct MemoizedFunctions(Vec<Memoized>);
 
 /// A memoized function with a name that no other one has.
-pub(super) struct Memoized {
+struct Memoized {
     name: String,
     site: &'static Site,
 }
@@ -29,10 +30,10 @@ pub struct MemoizedReport {
     max_capacity: Option<usize>,
 }
 
-impl Memoized {
+impl MemoizedFunctions {
     /// All of the program, sorted by name. Further functions with the same name get `-2`, `-3` and so on, in
     /// source order. No path ends like that.
-    pub(super) fn all() -> Vec<Self> {
+    pub(super) fn all() -> Self {
         let mut sites: Vec<_> = sites().collect();
         sites.sort_by_key(|site| (site.name(), site.file(), site.line()));
         let mut all = Vec::new();
@@ -40,12 +41,22 @@ impl Memoized {
             for (number, &site) in (1..).zip(namesakes) {
                 let path = site.name();
                 let name = if number == 1 { path.to_owned() } else { format!("{path}-{number}") };
-                all.push(Self { name, site });
+                all.push(Memoized { name, site });
             }
         }
-        all
+        Self(all)
     }
 
+    pub(super) fn reports(&self) -> Vec<MemoizedReport> {
+        self.0.iter().map(Memoized::report).collect()
+    }
+
+    pub(super) fn site(&self, function: &str) -> Option<&'static Site> {
+        self.0.iter().find(|known| known.name == function).map(|known| known.site)
+    }
+}
+
+impl Memoized {
     fn report(&self) -> MemoizedReport {
         let stats = self.site.stats();
         MemoizedReport {
@@ -59,21 +70,5 @@ impl Memoized {
             entries: stats.entries,
             max_capacity: self.site.max_capacity(),
         }
-    }
-}
-
-impl Insight {
-    /// All memoized functions, called or not. A registry without a runtime has none.
-    pub fn memoized(&self) -> Vec<MemoizedReport> {
-        self.memoized.iter().map(Memoized::report).collect()
-    }
-
-    /// Whether a memoized function has this name.
-    pub fn is_memoized(&self, function: &str) -> bool {
-        self.memoized_site(function).is_some()
-    }
-
-    pub(super) fn memoized_site(&self, function: &str) -> Option<&'static Site> {
-        self.memoized.iter().find(|known| known.name == function).map(|known| known.site)
     }
 }

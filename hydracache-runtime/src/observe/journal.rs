@@ -25,7 +25,7 @@ pub(crate) struct JournalEvent {
     /// Unique in this process. Later events have higher numbers.
     pub(crate) id: u64,
     pub(crate) at: SystemTime,
-    /// The same moment on the clock of the cache.
+    /// The time of the event on the clock of the cache.
     pub(crate) tick: Tick,
     /// The id of the cache.
     pub(crate) cache: u64,

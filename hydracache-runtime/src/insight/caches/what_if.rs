@@ -416,7 +416,7 @@ mod tests {
             let cache = HydraCache::local().max_capacity(200).eviction(eviction).build();
             observe(&cache.engine);
             let mut simulation = Simulation::start(&cache.engine);
-            // Popular keys, and new ones that are read again soon. Those need a window.
+            // Popular keys, and new ones that are read again soon. Those need a queue for new entries.
             let mut keys = skewed_keys().zip(0..).flat_map(|(key, at)| [key, 1_000_010 + at, 1_000_004 + at]);
             for _ in 0..20 {
                 read_all(&cache, keys.by_ref().take(1_000)).await;

@@ -1,7 +1,7 @@
 //! The warning for a cache whose callers lose most of their time in `catch_up`.
 
+use super::Examination;
 use super::warnings::{FEWEST_CALLS, Severity, Warning};
-use crate::insight::Insight;
 use crate::insight::numbers::{float, millis, spell};
 use crate::insight::rows::savings::Savings;
 use crate::insight::rows::totals::Totals;
@@ -10,14 +10,14 @@ const FIX: &str = "Catch up only for a client that has just written: let each wr
                    check for it. Other clients then see a write when its invalidation arrives. If you already do \
                    that, check the latency to Redis";
 
-impl Insight {
+impl Examination<'_> {
     /// The warning for the cache of a row. Only the row of its direct calls can have one.
     pub(super) fn catch_up_warning(&self, row: usize) -> Option<Warning> {
-        let subject = &self.subjects[row];
+        let subject = &self.rows[row];
         if !subject.is_direct() {
             return None;
         }
-        let Totals { catch_ups, catch_up_wait, .. } = self.window(row).0.totals;
+        let Totals { catch_ups, catch_up_wait, .. } = self.rows.span(row).0.totals;
         if catch_ups < FEWEST_CALLS {
             return None;
         }
@@ -45,7 +45,10 @@ impl Insight {
     }
 
     fn savings_in(&self, cache: &str) -> Vec<Savings> {
-        let rows = (0..self.subjects.len()).filter(|at| self.subjects[*at].cache.as_deref() == Some(cache));
-        rows.filter_map(|at| self.row(at)).map(|(report, _)| report.savings).collect()
+        let reports = self.reports.iter().flatten();
+        reports
+            .filter(|report| report.declared.cache.as_deref() == Some(cache))
+            .map(|one| one.savings)
+            .collect()
     }
 }

@@ -7,7 +7,7 @@ use crate::functions::submitted;
 use crate::key::tag::{entities, shorthand};
 
 /// Follows each advice to write `only`.
-pub(super) const CLAIM: &str = "`only` claims that no other row changes the value";
+pub(super) const PROMISE: &str = "`only` claims that no other row changes the value";
 
 /// A function that returns one row of an entity, perhaps in a wrapper.
 #[derive(Clone, Copy)]
@@ -62,17 +62,17 @@ impl Lookup {
                 format!("If it always returns the row of `{tag}`, {removal}")
             }
             (FoundBy::DeclaredId(tag), None) => format!(
-                "If it looks up the row of `{tag}`, move that tag into `only = [\"{tag}\"]`. {CLAIM}, so a \
+                "If it looks up the row of `{tag}`, move that tag into `only = [\"{tag}\"]`. {PROMISE}, so a \
                  write that adds a row inside it must invalidate that tag"
             ),
             (FoundBy::Id(id), _) if site.entity().is_some() && site.only().is_none() => {
                 format!("If `{id}` is the row's id, add `{entity}:{{{id}}}` to its `tags`{and_removal}")
             }
             (FoundBy::Id(id), _) => format!(
-                "If `{id}` is the row's id, write `only = [\"{entity}:{{{id}}}\"]`{and_removal}. {CLAIM}"
+                "If `{id}` is the row's id, write `only = [\"{entity}:{{{id}}}\"]`{and_removal}. {PROMISE}"
             ),
             (FoundBy::Column(column), _) => {
-                format!("If `{column}` is a unique column, write `only = []`{and_removal}. {CLAIM}")
+                format!("If `{column}` is a unique column, write `only = []`{and_removal}. {PROMISE}")
             }
         }
     }

@@ -19,3 +19,21 @@ mod problems;
 mod reach;
 mod report;
 mod warnings;
+
+use super::Audience;
+use super::bypasses::Bypasses;
+use super::functions::report::FunctionReport;
+use super::keys::KeyNames;
+use super::rows::Rows;
+use super::watched::WatchedCaches;
+
+/// One search for warnings, for one reader.
+struct Examination<'a> {
+    /// The report of each row, which several rules read.
+    reports: Vec<Option<FunctionReport>>,
+    rows: &'a Rows,
+    caches: &'a WatchedCaches,
+    keys: &'a KeyNames,
+    bypasses: &'a Bypasses,
+    audience: Audience,
+}

@@ -1,6 +1,6 @@
 //! Whether a write invalidates more entries of a function than it must, and what would help.
 
-use super::lookup::{CLAIM, Lookup};
+use super::lookup::{Lookup, PROMISE};
 use super::parent::Parent;
 use crate::functions::descriptors::call_site::CallSite;
 use crate::functions::entity::EntityDescriptor;
@@ -50,7 +50,7 @@ pub(super) enum Narrowing {
 impl Narrowing {
     /// `written` is the entity of the write.
     fn of(site: &'static CallSite, written: &'static EntityDescriptor) -> Option<Self> {
-        // No claim spares the writes of rows that the value contains unseen.
+        // No promise spares the writes of rows that the value contains unseen.
         if site.type_entities().hidden_inside().any(|name| name == written.entity()) {
             return None;
         }
@@ -72,7 +72,7 @@ impl Narrowing {
             Self::Lookup(lookup) => lookup.advice(),
             Self::Parent(parent) => parent.narrowing(by),
             Self::Collection(all) => {
-                format!("If no `{written}` chooses its rows, write `only = [\"{all}\"]`. {CLAIM}")
+                format!("If no `{written}` chooses its rows, write `only = [\"{all}\"]`. {PROMISE}")
             }
         }
     }
@@ -165,14 +165,14 @@ impl Reach {
                  depends on, list those in `ignore_columns`"
             ),
             Self::Exact { has_entities: true } => format!(
-                "{invalidates}, before most entries are read again. {FEWER_WRITES}. {CLAIM}. {SAFELY}"
+                "{invalidates}, before most entries are read again. {FEWER_WRITES}. {PROMISE}. {SAFELY}"
             ),
             Self::AnyRow { entity, wildcard, narrowing, .. } => {
                 let mut sentences = vec![format!("{invalidates}, and so all entries")];
                 sentences.extend(wildcard.map(|wildcard| deriving(entity, wildcard)));
                 sentences.extend(narrowing.map(|narrowing| narrowing.advice(entity, by)));
                 if !self.has_better_tags() {
-                    sentences.push(format!("{FEWER_WRITES}. {CLAIM}"));
+                    sentences.push(format!("{FEWER_WRITES}. {PROMISE}"));
                 }
                 sentences.push(SAFELY.to_owned());
                 sentences.join(". ")

@@ -104,7 +104,7 @@ pub(super) fn of_function(facts: &Facts<'_>) -> Vec<Warning> {
 
 impl Facts<'_> {
     fn totals(&self) -> &Totals {
-        &self.report.window.totals
+        &self.report.span.totals
     }
 
     /// The calls that needed its value. A hit of a cached caller is one, but never reaches this function.
@@ -210,7 +210,7 @@ fn many_queries(facts: &Facts<'_>) -> Option<Warning> {
         return None;
     }
     let (loader, queries) = facts.subject.counters()?.profile()?.many_queries()?;
-    // The profile covers the time since the start. With fewer loads in the window, that case is over.
+    // The profile covers the time since the start. With fewer loads in the span, that case is over.
     let is_recent = facts.totals().loads >= u64::from(queries);
     if !is_recent || facts.report.load_ms.mean < ROUND_TRIP_MS {
         return None;
@@ -357,7 +357,7 @@ fn ended_by_inner_values(facts: &Facts<'_>) -> Option<Warning> {
     let totals = facts.totals();
     let profile = facts.subject.counters()?.profile()?;
     let mostly_misses = totals.misses * 2 >= facts.demand();
-    // `by_inner` counts since the start, so it is compared with all misses, not with those of the window.
+    // `by_inner` counts since the start, so it is compared with all misses, not with those of the span.
     let by_inner = profile.inner_invalidations.load(Ordering::Relaxed);
     let is_main_reason = by_inner * 2 >= profile.misses().iter().sum();
     if totals.calls < FEWEST_CALLS || !mostly_misses || !is_main_reason {

@@ -29,7 +29,7 @@ pub(crate) struct History {
 
 /// The recent past of one row, or of several together.
 #[derive(Debug, Clone)]
-pub(crate) struct Window {
+pub(crate) struct Span {
     pub(crate) length: Duration,
     /// What happened in this time.
     pub(crate) totals: Totals,
@@ -84,17 +84,17 @@ impl History {
         if index < missing { Totals::default() } else { row[index - missing] }
     }
 
-    /// The window of a row that ends now, with its present totals.
-    pub(crate) fn window(&self, row: usize, at: Duration, now: &Totals) -> Window {
-        self.window_of(&|index| self.snapshot(row, index), at, now)
+    /// The span of a row that ends now, with its present totals.
+    pub(crate) fn span(&self, row: usize, at: Duration, now: &Totals) -> Span {
+        self.span_of(&|index| self.snapshot(row, index), at, now)
     }
 
-    /// A window in which nothing has happened. A registry without caches has no row to take it from.
-    pub(crate) fn empty_window(&self, at: Duration) -> Window {
-        self.window_of(&|_| Totals::default(), at, &Totals::default())
+    /// A span in which nothing has happened. A registry without caches has no row to take it from.
+    pub(crate) fn empty_span(&self, at: Duration) -> Span {
+        self.span_of(&|_| Totals::default(), at, &Totals::default())
     }
 
-    fn window_of(&self, snapshot: &dyn Fn(usize) -> Totals, at: Duration, now: &Totals) -> Window {
+    fn span_of(&self, snapshot: &dyn Fn(usize) -> Totals, at: Duration, now: &Totals) -> Span {
         let mut steps: Vec<_> = (1..self.times.len())
             .map(|end| {
                 let length = self.times[end].saturating_sub(self.times[end - 1]);
@@ -110,7 +110,7 @@ impl History {
         }
         let first = self.times.front().copied().unwrap_or_default();
         let totals = now.since(&snapshot(0));
-        Window { length: at.saturating_sub(first), totals, step: self.step, steps }
+        Span { length: at.saturating_sub(first), totals, step: self.step, steps }
     }
 }
 
@@ -124,13 +124,13 @@ fn thin_out<T>(list: &mut VecDeque<T>) {
     });
 }
 
-impl Window {
-    /// Several windows of the same time together.
-    pub(crate) fn sum<'a>(mut windows: impl Iterator<Item = &'a Self>) -> Option<Self> {
-        let mut sum = windows.next()?.clone();
-        for window in windows {
-            sum.totals = sum.totals.plus(&window.totals);
-            for ((_, all), (_, one)) in sum.steps.iter_mut().zip(&window.steps) {
+impl Span {
+    /// Several spans of the same time together.
+    pub(crate) fn sum<'a>(mut spans: impl Iterator<Item = &'a Self>) -> Option<Self> {
+        let mut sum = spans.next()?.clone();
+        for span in spans {
+            sum.totals = sum.totals.plus(&span.totals);
+            for ((_, all), (_, one)) in sum.steps.iter_mut().zip(&span.steps) {
                 *all = all.plus(one);
             }
         }
@@ -163,42 +163,42 @@ mod tests {
     #[test]
     fn steps_are_short_at_first() {
         let history = after(30, 20);
-        let window = history.window(0, Duration::from_secs(30), &calls(30));
-        assert_eq!((window.step, window.steps.len(), window.totals.calls), (SHORT, 30, 30));
-        assert!(window.steps.iter().all(|(length, step)| (*length, step.calls) == (SHORT, 1)));
-        let late = history.window(1, Duration::from_secs(30), &calls(20));
+        let span = history.span(0, Duration::from_secs(30), &calls(30));
+        assert_eq!((span.step, span.steps.len(), span.totals.calls), (SHORT, 30, 30));
+        assert!(span.steps.iter().all(|(length, step)| (*length, step.calls) == (SHORT, 1)));
+        let late = history.span(1, Duration::from_secs(30), &calls(20));
         assert_eq!((late.steps.len(), late.totals.calls), (30, 20));
         assert_eq!((late.steps[19].1.calls, late.steps[29].1.calls), (0, 2));
     }
 
     #[test]
-    fn later_they_are_merged_and_the_window_is_15_minutes_long() {
+    fn later_they_are_merged_and_the_span_is_15_minutes_long() {
         let at = Duration::from_secs;
-        let merged = after(90, 1_000).window(0, at(90), &calls(90));
+        let merged = after(90, 1_000).span(0, at(90), &calls(90));
         assert_eq!((merged.step, merged.steps.len()), (at(10), 9));
         assert!(merged.steps.iter().all(|(length, step)| (*length, step.calls) == (at(10), 10)));
         let history = after(3_605, 1_000);
-        let window = history.window(0, at(3_605), &calls(3_605));
-        assert_eq!((window.length, window.totals.calls), (at(905), 905));
-        assert_eq!(window.steps.len(), STEPS + 1);
-        assert_eq!(history.window(1, at(3_605), &calls(2 * 2_605)).totals.calls, 2 * 905);
+        let span = history.span(0, at(3_605), &calls(3_605));
+        assert_eq!((span.length, span.totals.calls), (at(905), 905));
+        assert_eq!(span.steps.len(), STEPS + 1);
+        assert_eq!(history.span(1, at(3_605), &calls(2 * 2_605)).totals.calls, 2 * 905);
         assert!(history.rows.iter().all(|row| row.len() <= STEPS + 1));
     }
 
     #[test]
     fn there_is_always_a_step() {
         let history = History::new([None].into_iter());
-        let window = history.window(0, Duration::ZERO, &calls(0));
-        assert_eq!(window.steps.len(), 1);
-        assert!(window.steps[0].0 > Duration::ZERO);
+        let span = history.span(0, Duration::ZERO, &calls(0));
+        assert_eq!(span.steps.len(), 1);
+        assert!(span.steps[0].0 > Duration::ZERO);
     }
 
     #[test]
-    fn windows_can_be_summed() {
+    fn spans_can_be_summed() {
         let history = after(30, 20);
-        let windows =
-            [(0, 30), (1, 20)].map(|(row, now)| history.window(row, Duration::from_secs(30), &calls(now)));
-        let sum = Window::sum(windows.iter()).expect("there are two");
+        let spans =
+            [(0, 30), (1, 20)].map(|(row, now)| history.span(row, Duration::from_secs(30), &calls(now)));
+        let sum = Span::sum(spans.iter()).expect("there are two");
         assert_eq!((sum.totals.calls, sum.steps[29].1.calls), (50, 3));
     }
 }

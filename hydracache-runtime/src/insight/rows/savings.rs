@@ -2,11 +2,11 @@
 
 use serde::Serialize;
 
+use super::Rows;
 use super::subject::Subject;
 use super::totals::Totals;
 use crate::event::MissReason;
 use crate::functions::descriptors::call_site::CallSite;
-use crate::insight::Insight;
 use crate::insight::numbers::{float, millis, rounded};
 
 #[derive(Debug, Clone, Copy, Default, Serialize)]
@@ -60,12 +60,12 @@ impl Savings {
     }
 }
 
-impl Insight {
+impl WaitsReport {
     /// The waits of the last 15 minutes. The row of the direct calls of each cache counts them.
-    pub(crate) fn recent_waits(&self) -> WaitsReport {
-        let direct = (0..self.subjects.len()).filter(|at| self.subjects[*at].is_direct());
-        let sum = direct.fold(Totals::default(), |sum, at| sum.plus(&self.window(at).0.totals));
-        WaitsReport {
+    pub(crate) fn recent(rows: &Rows) -> Self {
+        let direct = (0..rows.len()).filter(|at| rows[*at].is_direct());
+        let sum = direct.fold(Totals::default(), |sum, at| sum.plus(&rows.span(at).0.totals));
+        Self {
             writes: sum.writes,
             write_wait_ms: millis(float(sum.write_wait)),
             catch_ups: sum.catch_ups,

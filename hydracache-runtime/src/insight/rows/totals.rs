@@ -36,7 +36,7 @@ pub(crate) struct Totals {
     /// calls has those of the whole cache.
     pub(crate) writes: u64,
     pub(crate) write_wait: u64,
-    /// The same for the calls of `catch_up` and `try_catch_up`.
+    /// The calls of `catch_up` and `try_catch_up` that waited, and their time in nanoseconds.
     pub(crate) catch_ups: u64,
     pub(crate) catch_up_wait: u64,
     /// The time that finished loaders took, in nanoseconds.

@@ -51,7 +51,7 @@ pub struct LoaderReport {
 impl Insight {
     /// All connections between writes and reads.
     pub fn graph(&self) -> Vec<Edge> {
-        let sites = self.subjects.iter().filter_map(|subject| subject.site());
+        let sites = self.rows.iter().filter_map(|subject| subject.site());
         let reads: Vec<_> = sites.map(|site| (site, site.carried_tags())).collect();
         let mut edges = Vec::new();
         for writer in submitted::invalidators() {

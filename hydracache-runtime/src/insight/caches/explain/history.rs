@@ -12,8 +12,9 @@ use crate::base::time::clock::Tick;
 use crate::dependency::{Kind, Name};
 use crate::engine::{Engine, Scope};
 use crate::event::MissReason;
+use crate::insight::Audience;
+use crate::insight::keys::KeyNames;
 use crate::insight::writes::authors::{AuthorReport, scope_name};
-use crate::insight::{Audience, Insight};
 use crate::key::tag::{Reserved, forms, implied};
 use crate::key::zones::without_zones;
 use crate::key::{covers, in_other_versions, without_version};
@@ -106,13 +107,13 @@ impl History {
         })
     }
 
-    pub(super) fn cause(&self, insight: &Insight, event: &JournalEvent) -> Option<Cause> {
+    pub(super) fn cause(&self, keys: &KeyNames, event: &JournalEvent) -> Option<Cause> {
         let Happened::Invalidated { scope, target, by, .. } = &event.what else { return None };
         let is_shown = *scope != Scope::Tag || is_for_people(target);
         Some(Cause {
             at: self.calendar.unix(event.tick),
             scope: scope_name(*scope),
-            target: is_shown.then(|| insight.target_for(Audience::Operator, *scope, target)),
+            target: is_shown.then(|| keys.target_for(Audience::Operator, *scope, target)),
             author: by.into(),
         })
     }

@@ -30,7 +30,10 @@ use crate::engine::Engine;
 use crate::entry::StoredBy;
 use crate::event::MissReason;
 use crate::functions::descriptors::call_site::CallSite;
+use crate::insight::keys::KeyNames;
 use crate::insight::lifetime::{TimeToLive, refreshes_in_background};
+use crate::insight::rows::Rows;
+use crate::insight::watched::WatchedCaches;
 use crate::insight::writes::authors::AuthorReport;
 use crate::insight::{Insight, Watched};
 use crate::observe::journal::Author;
@@ -112,21 +115,36 @@ impl Insight {
     /// the page prints it. `None` if there is no cache with this name. For a text without a record, it
     /// visits every entry once in a while: O(entries).
     pub fn explain(&self, cache: &str, text: &str) -> Option<Explanation> {
-        let known = &self.cache(cache)?;
-        let engine = &known.cache.engine;
+        let known = &self.caches.get(cache)?;
+        Explainer { known, caches: &self.caches, rows: &self.rows, keys: &self.keys }.explain(text)
+    }
+}
+
+/// Explains the keys of one cache.
+struct Explainer<'a> {
+    known: &'a Watched,
+    /// A loader may have read other caches.
+    caches: &'a WatchedCaches,
+    rows: &'a Rows,
+    keys: &'a KeyNames,
+}
+
+impl Explainer<'_> {
+    fn explain(&self, text: &str) -> Option<Explanation> {
+        let engine = &self.known.cache.engine;
         let mut candidates = self.keys.meant(text);
         let loads = engine.running_loads();
         let all_found = candidates.iter().map(|stored| Found::of(engine, stored, &loads));
         // Several functions may have such a key. The best known one is explained, and of equals the first.
         let (at, found) = all_found.enumerate().max_by_key(|(at, found)| (found.rank(), Reverse(*at)))?;
         if found.has_record() {
-            return Some(self.explanation(known, candidates.swap_remove(at), &found));
+            return Some(self.explanation(candidates.swap_remove(at), &found));
         }
-        let near = known.near_keys.of(engine, &self.keys, text);
+        let near = self.known.near_keys.of(engine, self.keys, text);
         if let Some(stored) = near.printed_alike() {
-            return Some(self.explanation(known, stored.to_owned(), &Found::of(engine, stored, &loads)));
+            return Some(self.explanation(stored.to_owned(), &Found::of(engine, stored, &loads)));
         }
-        let unknown = self.explanation(known, self.likeliest(known, candidates), &found);
+        let unknown = self.explanation(self.likeliest(candidates), &found);
         Some(Explanation {
             near: near.keys().map(|key| self.keys.shown(key).to_owned()).collect(),
             ..unknown
@@ -135,10 +153,10 @@ impl Insight {
 
     /// Of keys without a record: that of the only function in this cache, or else the first, which is the
     /// text itself.
-    fn likeliest(&self, known: &Watched, mut candidates: Vec<String>) -> String {
+    fn likeliest(&self, mut candidates: Vec<String>) -> String {
         let is_of_this_cache = |key: &&String| {
-            let row = self.keys.function_of_key(key).and_then(|site| self.position_of(site));
-            row.is_some_and(|at| self.subjects[at].cache.as_ref().is_none_or(|name| *name == known.name))
+            let row = self.keys.function_of_key(key).and_then(|site| self.rows.position_of(site));
+            row.is_some_and(|at| self.rows[at].cache.as_ref().is_none_or(|name| *name == self.known.name))
         };
         match candidates.iter().filter(is_of_this_cache).collect::<Vec<_>>()[..] {
             [only] => only.clone(),
@@ -146,12 +164,13 @@ impl Insight {
         }
     }
 
-    fn explanation(&self, known: &Watched, stored_key: String, found: &Found) -> Explanation {
+    fn explanation(&self, stored_key: String, found: &Found) -> Explanation {
+        let known = self.known;
         let engine = &known.cache.engine;
         let calendar = Calendar::of(engine);
         let history = History::read(engine, calendar);
         let site = self.keys.function_of_key(&stored_key);
-        let subject = site.and_then(|site| self.position_of(site)).map(|at| &self.subjects[at]);
+        let subject = site.and_then(|site| self.rows.position_of(site)).map(|at| &self.rows[at]);
         let is_bypassed = subject.and_then(|row| row.state()).is_some_and(|state| state.is_bypassed());
         let entry = found.entry.as_ref();
         let removal = entry.and_then(|entry| history.removal(engine, &stored_key, entry));
@@ -162,7 +181,7 @@ impl Insight {
             now: calendar.unix(calendar.now()),
             cache: known.name.clone(),
             function: site.map(CallSite::name),
-            ttl: subject.map_or_default(|subject| self.time_to_live(subject)),
+            ttl: subject.map_or_default(|subject| TimeToLive::of(subject, self.caches)),
             refreshes_in_background: site.is_some_and(refreshes_in_background),
             state: found.state,
             reason: found.reason,
@@ -172,10 +191,10 @@ impl Insight {
             load_started_at: found.load_started.map(|at| calendar.unix(at)),
             last_miss: misses.first().map(|miss| Miss { at: calendar.unix(miss.at), reason: miss.reason }),
             last_failure: history.last_failure(engine, &stored_key),
-            removed_by: removal.and_then(|event| history.cause(self, event)),
-            expired_by: expiry.and_then(|event| history.cause(self, event)),
+            removed_by: removal.and_then(|event| history.cause(self.keys, event)),
+            expired_by: expiry.and_then(|event| history.cause(self.keys, event)),
             because: self.because_of(engine, &stored_key, found),
-            parts: entry.map_or_default(|entry| self.parts(known, entry, &history, removal)),
+            parts: entry.map_or_default(|entry| self.parts(entry, &history, removal)),
             audit: audited(known, site, &stored_key),
             near: Vec::new(),
             stored_key,
@@ -197,7 +216,7 @@ impl Insight {
         let cause = if has_lagged(engine, key) {
             "the source may have lagged".to_owned()
         } else {
-            self.because(&broken_dependency(engine, key)?)
+            self.keys.because(&broken_dependency(engine, key)?)
         };
         Some(format!("{what} because {cause}"))
     }

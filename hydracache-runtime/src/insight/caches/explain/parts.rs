@@ -2,12 +2,13 @@
 
 use serde::Serialize;
 
+use super::Explainer;
 use super::found::FoundEntry;
 use super::history::{History, has_form_of, is_for_people, tag_of};
 use crate::base::sync::Arc;
 use crate::dependency::{Dependencies, KeyVersionTable, Kind};
+use crate::insight::Watched;
 use crate::insight::writes::authors::AuthorReport;
-use crate::insight::{Insight, Watched};
 use crate::key::in_all_versions;
 use crate::key::tag::forms;
 use crate::observe::journal::{Happened, JournalEvent};
@@ -50,15 +51,15 @@ impl Parts {
     }
 }
 
-impl Insight {
+impl Explainer<'_> {
     /// `removal` is the invalidation that has ended the entry.
     pub(super) fn parts(
         &self,
-        known: &Watched,
         entry: &FoundEntry,
         history: &History,
         removal: Option<&JournalEvent>,
     ) -> Parts {
+        let known = self.known;
         let own = entry.facts.tags.given_names().map(|tag| tag_report(known, tag, false, history));
         let mut parts = Parts { tags: own.collect(), ..Parts::default() };
         if let Some(dependencies) = entry.stored.as_ref().and_then(|stored| stored.dependencies()) {
@@ -76,7 +77,7 @@ impl Insight {
     }
 
     fn add_inner(&self, parts: &mut Parts, dependencies: &Dependencies, history: &History) {
-        let caches = self.watched();
+        let caches = self.caches.all();
         let most_tags = parts.tags.len() + LISTED;
         for (table, kind, text) in dependencies.listed() {
             let Some(known) = caches.iter().find(|known| has_table(known, table)) else {

@@ -15,7 +15,7 @@ use foldhash::fast::RandomState;
 use smol_str::SmolStr;
 
 use self::log::{Log, Name};
-use self::tally::{Tally, minute_of, start_of_window};
+use self::tally::{Tally, minute_of, start_of_span};
 use super::authors::{Origin, scope_name};
 use crate::base::sync::{Arc, PlainMutex};
 use crate::base::time::clock::Tick;
@@ -122,7 +122,7 @@ impl Ledger {
 
     /// The time that the counts cover.
     pub(super) fn covered(&self, now: Tick) -> Duration {
-        now.since(self.started.max(start_of_window(now)))
+        now.since(self.started.max(start_of_span(now)))
     }
 
     /// A statement of each account for the function with this namespace.
@@ -136,7 +136,7 @@ impl Ledger {
             last_effective: counts
                 .last_effective
                 .get(namespace)
-                .filter(|last| last.at >= start_of_window(now))
+                .filter(|last| last.at >= start_of_span(now))
                 .cloned(),
         });
         all.collect()

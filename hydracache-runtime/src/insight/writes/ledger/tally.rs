@@ -74,6 +74,6 @@ fn first_minute(now: Tick) -> u64 {
 }
 
 /// The earliest time that is still counted.
-pub(super) fn start_of_window(now: Tick) -> Tick {
+pub(super) fn start_of_span(now: Tick) -> Tick {
     Tick::at(Duration::from_mins(first_minute(now)))
 }

@@ -5,13 +5,13 @@ import { h } from '../dom.js';
 import { count, period, spell } from '../format.js';
 import { keyLink } from '../keys.js';
 
-export function audit({ dry_run: isDry, checked, outdated, inconclusive, functions }, coverage, { totals, window_s: window }, root) {
+export function audit({ dry_run: isDry, checked, outdated, inconclusive, functions }, coverage, { totals, window_s: span }, root) {
   const were = isDry ? 'would have been' : 'were';
   const verdict = `${count(outdated)} of ${count(checked)} checked answers ${were} stale.`;
   const open = inconclusive > 0 && ` ${count(inconclusive)} could not be decided.`;
   const effect = totals.saved_ms < 0 ? 'added' : 'saved';
   const amount = totals.saved_ms ? `${spell(Math.abs(totals.saved_ms))} of` : 'no';
-  const saving = ` The cache would have ${effect} ${amount} waiting ${period(window)}.`;
+  const saving = ` The cache would have ${effect} ${amount} waiting ${period(span)}.`;
   const question = isDry ? 'Dry run: is the cache safe, and worth it?' : 'Are the answers right?';
   const { hidden_differences: hidden, not_cloneable: notCloneable } = coverage;
   return area(
