@@ -11,7 +11,7 @@ pub(super) enum Certainty {
     Sure,
     /// Whatever is not proved to be safe. The summary lists it, and the fix mode covers it.
     Unproved,
-    /// The same for the uses that are only possible.
+    /// Whatever is not proved to be safe among the uses that are only possible.
     Possible,
 }
 

@@ -4,7 +4,7 @@ use hydracache_runtime::check_support::Row;
 
 use super::certainty::Certainty;
 use super::concern::Concern;
-use super::ids::claim::Claim;
+use super::ids::id_question::IdQuestion;
 use super::ids::template::Template;
 use super::ids::wrong_ids::OtherId;
 use crate::model::effects::Use;
@@ -28,7 +28,7 @@ impl<'a> Concern<'a> {
         let mut wrong = Vec::new();
         for tag in write.tags.iter().filter(|tag| read.links.is_invalidated_by(tag, self.row_for(read))) {
             let covers = self.uses.iter().map(|used| Cover { program, concern: self, function, write, used });
-            let ids = covers.filter_map(|cover| cover.claim(tag)?.other_id());
+            let ids = covers.filter_map(|cover| cover.id_question(tag)?.other_id());
             wrong.extend(ids.filter(|other| !other.may_be_equal));
         }
         wrong
@@ -75,18 +75,18 @@ impl<'a> Cover<'a> {
             return false;
         }
         let is_by_hand = self.is_by_hand(tag);
-        let Some(claim) = self.claim(tag) else {
+        let Some(question) = self.id_question(tag) else {
             // The read may call the other function in only one branch. So the fix mode gives each its own
             // tags.
             return is_own || is_by_hand || self.program.reads[&self.concern.owner].has_tags_by_hand;
         };
         if !is_by_hand {
-            return is_own && claim.is_proved();
+            return is_own && question.is_proved();
         }
-        if is_own && claim.misses_new_rows() {
+        if is_own && question.misses_new_rows() {
             return false;
         }
-        match claim.other_id() {
+        match question.other_id() {
             Some(other) if is_own && other.may_be_equal => {
                 self.program.unproved_ids.borrow_mut().insert((self.function, other.tag, other.bound));
                 true
@@ -111,7 +111,7 @@ impl<'a> Cover<'a> {
         }
         let reached: Vec<_> =
             read.tags().into_iter().flatten().filter(|own| own.starts_with(start)).collect();
-        let misses = |own| self.claim(own).is_some_and(|claim| claim.misses_new_rows());
+        let misses = |own| self.id_question(own).is_some_and(|question| question.misses_new_rows());
         !reached.is_empty() && reached.into_iter().all(misses)
     }
 
@@ -125,9 +125,9 @@ impl<'a> Cover<'a> {
     }
 
     /// `None` if the tag does not have one placeholder.
-    fn claim(self, tag: &'a str) -> Option<Claim<'a>> {
+    fn id_question(self, tag: &'a str) -> Option<IdQuestion<'a>> {
         let Self { program, concern, function, write, used } = self;
-        Some(Claim { program, concern, function, write, tag: Template::of(tag)?, used })
+        Some(IdQuestion { program, concern, function, write, tag: Template::of(tag)?, used })
     }
 }
 

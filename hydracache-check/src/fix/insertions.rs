@@ -145,7 +145,7 @@ fn end_of_list(open: Span, elements: TokenStream) -> (LineColumn, ListEnd) {
 
 impl Insertion {
     /// `None` if there are no targets.
-    pub(super) fn of_targets((at, end): (LineColumn, Option<ListEnd>), targets: Targets) -> Option<Self> {
+    pub(super) fn of_targets(at: LineColumn, end: Option<ListEnd>, targets: Targets) -> Option<Self> {
         let is_empty = targets.tags.is_empty() && targets.loops.is_empty();
         (!is_empty).then_some(Self { at, shape: Shape::Targets(end), targets })
     }
@@ -170,7 +170,7 @@ impl Insertion {
         let mut text = Wrapped { text: String::new(), column: width_of(before), indent: inner };
         match &self.shape {
             Shape::Attribute { path, options } => return self.attribute(path, options, indent),
-            Shape::Tags(end) => text.add_after(*end, ("", ""), &self.targets.tags, after),
+            Shape::Tags(end) => text.add_after(*end, "", "", &self.targets.tags, after),
             Shape::Targets(Some(end)) => text.add_targets(*end, &self.targets, after),
             Shape::Targets(None) => {
                 text.push("(");
@@ -213,7 +213,7 @@ fn line_with_list(before: &str, tags: &[String], after: &str, indent: &str) -> S
 fn tall_list(tags: &[String], indent: &str) -> String {
     let inner = format!("{indent}{INDENT}");
     let mut lines = Wrapped { text: String::new(), column: width_of(&inner), indent: inner.clone() };
-    lines.add_list(("", ""), tags, ",", "");
+    lines.add_list("", "", tags, ",", "");
     format!("[\n{inner}{},\n{indent}]", lines.text)
 }
 
@@ -227,26 +227,26 @@ struct Wrapped {
 impl Wrapped {
     fn add_targets(&mut self, mut end: ListEnd, targets: &Targets, after: &str) {
         for (open, tags, close) in targets.lists() {
-            self.add_after(end, (&format!("{open}["), &format!("]{close}")), tags, after);
+            self.add_after(end, &format!("{open}["), &format!("]{close}"), tags, after);
             if matches!(end, ListEnd::Empty) {
                 end = ListEnd::Element;
             }
         }
     }
 
-    fn add_after(&mut self, end: ListEnd, brackets: (&str, &str), tags: &[String], after: &str) {
+    fn add_after(&mut self, end: ListEnd, open: &str, close: &str, tags: &[String], after: &str) {
         match end {
-            ListEnd::Empty => self.add_list(brackets, tags, after, ""),
+            ListEnd::Empty => self.add_list(open, close, tags, after, ""),
             ListEnd::Element => {
                 self.push(",");
-                self.add_list(brackets, tags, after, " ");
+                self.add_list(open, close, tags, after, " ");
             }
-            ListEnd::Comma => self.add_list((brackets.0, &format!("{},", brackets.1)), tags, after, " "),
+            ListEnd::Comma => self.add_list(open, &format!("{close},"), tags, after, " "),
         }
     }
 
     /// `after` is what follows on the line, and `space` what separates the first tag from the text before.
-    fn add_list(&mut self, (open, close): (&str, &str), tags: &[String], after: &str, space: &str) {
+    fn add_list(&mut self, open: &str, close: &str, tags: &[String], after: &str, space: &str) {
         for (at, tag) in tags.iter().enumerate() {
             let (space, open) = if at == 0 { (space, open) } else { (" ", "") };
             let (close, after) = if at + 1 == tags.len() { (close, after.trim_end()) } else { (",", "") };

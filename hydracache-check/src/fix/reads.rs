@@ -30,7 +30,8 @@ pub(super) fn add(attribute: &Attribute, tags: &BTreeSet<String>) -> Edits {
             insertions.extend(Insertion::at_end_of(&list, tags));
         }
     }
-    insertions.extend(Insertion::of_targets(end_of_options(attribute), targets));
+    let (at, end) = end_of_options(attribute);
+    insertions.extend(Insertion::of_targets(at, end, targets));
     Edits { removals: Vec::new(), insertions }
 }
 
@@ -46,14 +47,14 @@ pub(super) fn replace(attribute: &Attribute, tags: &BTreeSet<String>) -> Edits {
         return Edits { removals: vec![inside], insertions: vec![Insertion::in_emptied(list, targets)] };
     }
     let last_kept = all.iter().rfind(|option| !has_tags(option)).and_then(|option| option.last());
-    let (removals, place) = if let Some(last_kept) = last_kept {
+    let (removals, at, end) = if let Some(last_kept) = last_kept {
         let texts = texts_to_remove(&all, |at| has_tags(&all[at]));
-        (texts, (last_kept.span().end(), Some(ListEnd::Element)))
+        (texts, last_kept.span().end(), Some(ListEnd::Element))
     } else {
         let parentheses = list.delimiter.span().join();
-        (vec![parentheses.start()..parentheses.end()], (parentheses.start(), None))
+        (vec![parentheses.start()..parentheses.end()], parentheses.start(), None)
     };
-    Edits { removals, insertions: Vec::from_iter(Insertion::of_targets(place, targets)) }
+    Edits { removals, insertions: Vec::from_iter(Insertion::of_targets(at, end, targets)) }
 }
 
 /// The head of a loop as [`Targets`] spells it, and the loop's list of tags.

@@ -71,7 +71,7 @@ pub(crate) type Row = (ItemPath, Vec<(String, Value)>);
 pub(crate) enum Conversion {
     /// It leaves the tag's text as it is, as `u32 as i64` does.
     Lossless,
-    /// The same, but the tag needs the `uuid` feature.
+    /// It leaves the tag's text as it is, but the tag needs the `uuid` feature.
     UuidToText,
     /// A cast to this integer type, which may change the text. So the placeholder has it too.
     Cast(&'static str),
@@ -167,7 +167,7 @@ impl Value {
         if let Some(Conversion::Cast(target)) = self.conversion { Some(target) } else { None }
     }
 
-    /// The same value after a further conversion. `None` if a placeholder cannot say both.
+    /// This value after a further conversion. `None` if a placeholder cannot say both.
     pub(crate) fn converted(mut self, to: Type, conversion: Conversion) -> Option<Self> {
         // A placeholder cannot cast what is inside an `Option`, whose integers have no name.
         let can_be_cast = matches!(self.of_type, Type::Id(Id::Integer(Some(_)))) && self.cast().is_none();

@@ -274,7 +274,7 @@ impl Effects {
         self.callees.union(&self.passed).copied()
     }
 
-    /// The same without the callees that only its detached tasks call.
+    /// Its callees and the functions that it passes on, without those that only its detached tasks call.
     pub(crate) fn attached_callees(&self) -> impl Iterator<Item = FunctionId> {
         self.callees_and_passed().filter(|id| {
             self.passed.contains(id)

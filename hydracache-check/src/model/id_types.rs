@@ -115,7 +115,7 @@ impl Id {
         INTEGERS.iter().find(|(own, ..)| *own == name).map(|(name, ..)| Self::Integer(Some(name)))
     }
 
-    /// The same id inside an `Option`.
+    /// This id inside an `Option`.
     pub(crate) fn unnamed(self) -> Self {
         if matches!(self, Self::Integer(_)) { Self::Integer(None) } else { self }
     }

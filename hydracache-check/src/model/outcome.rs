@@ -14,7 +14,7 @@ pub(crate) struct Outcome {
     pub(crate) row: Option<Value>,
     /// Where the function's result has each field of a row, by that field's name or position.
     pub(crate) fields: Vec<(String, Value)>,
-    /// The same for the first struct, if a row is a tuple.
+    /// Where the result has each field of the first struct, if a row is a tuple.
     pub(crate) fields_of_first: Vec<(String, Value)>,
     /// Whether the result is a `Vec` with one element for each row.
     pub(crate) is_list: bool,

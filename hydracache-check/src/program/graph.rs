@@ -17,7 +17,7 @@ pub(crate) struct Graph {
     pub(super) invalidating: Vec<Vec<FunctionId>>,
     /// The functions that change a table, by themselves or through callees.
     pub(crate) writing: BTreeSet<FunctionId>,
-    /// The same for any statement.
+    /// The functions that run any statement, by themselves or through callees.
     pub(crate) querying: BTreeSet<FunctionId>,
     /// The methods that are assumed to get each call through their trait.
     pub(crate) decorators: BTreeSet<FunctionId>,

@@ -79,7 +79,7 @@ impl Program<'_> {
         self.follow(function, binding, Needs::FinalResult)
     }
 
-    /// The same for the one value that a read returns for each of its rows, if that can be in a tag.
+    /// The one value of the binding that a read returns for each of its rows, if that can be in a tag.
     pub(crate) fn row_key_in(&self, read: FunctionId, binding: &Binding) -> Option<Value> {
         let values = self.follow(read, binding, Needs::AnyResult)?;
         let (Some(key), 1) = (values.first(), values.len()) else { return None };

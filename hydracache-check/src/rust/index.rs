@@ -31,7 +31,7 @@ pub(super) struct Index<'a> {
     unplaced_members: Members<'a>,
     /// By the name of the module or type, for a path that names no declaration.
     members: Members<'a>,
-    /// The same by the name of the trait.
+    /// The members of implementations, by the name of the trait.
     implementations: Members<'a>,
     methods: HashMap<(String, usize), Vec<FunctionId>>,
     macros: HashMap<&'a str, Vec<FunctionId>>,

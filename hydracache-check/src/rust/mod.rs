@@ -57,7 +57,7 @@ pub(crate) fn read(source: &Source, schema: &Schema) -> Vec<Effects> {
     for constant in index.inlined.take() {
         all[constant] = Effects::default();
     }
-    // The same holds for a macro whose calls were all expanded.
+    // The users of a macro whose calls were all expanded have its statements too.
     let called: BTreeSet<_> = all.iter().flat_map(|own| &own.callees).copied().collect();
     for (id, function) in source.functions.iter().enumerate() {
         if function.kind == FunctionKind::Macro

@@ -123,7 +123,7 @@ impl Scope<'_> {
     /// The queries in a file. `include_str!` starts at the Rust file's directory, and `query_file!` at its
     /// package.
     pub(super) fn sql_file(&self, path: &str) -> Option<String> {
-        let relative = path.strip_prefix("{}/").unwrap_or(path);
+        let relative = path.trim_prefix("{}/");
         let mut directories = self.index.source.files[self.function.file].path.ancestors().skip(1);
         let text = directories.find_map(|directory| read_text(&directory.join(relative)).ok())?;
         // A migration runs before anything is cached.

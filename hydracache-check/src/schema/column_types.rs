@@ -57,7 +57,7 @@ impl ColumnTypes {
     /// Applies an operation of `ALTER TABLE` that gives a column another type or name.
     pub(super) fn alter(&mut self, operation: &[&str]) {
         let [verb, rest @ ..] = operation else { return };
-        let rest = rest.strip_prefix(&["column"]).unwrap_or(rest);
+        let rest = rest.trim_prefix(&["column"]);
         let (column, declared) = match (*verb, split_name(rest)) {
             ("alter", Some((column, ["type", options @ ..] | ["set", "data", "type", options @ ..])))
             | ("modify", Some((column, options))) => (column, ColumnType::of(options)),

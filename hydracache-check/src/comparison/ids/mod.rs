@@ -1,7 +1,7 @@
 //! Which tags a pair of a write and a read gets, and why not finer ones. An id that is not proved is coarse.
 //!
 //! `written.rs` chooses the tags, with the ids of `selection.rs` or `row_tags.rs`. `why_coarse.rs` has each
-//! reason for a coarse tag. `claim.rs` and `wrong_ids.rs` judge the ids that the source already has.
+//! reason for a coarse tag. `id_question.rs` and `wrong_ids.rs` judge the ids that the source already has.
 //!
 //! An id is followed through `let`, a write's `for` loop, helpers, joins, views and one step of a cascade. A
 //! write that returns its new row in `Ok` gets the id from `result`, if no `?` or `.await` follows the
@@ -16,7 +16,7 @@
 //! | changes such a column | the row's tag and the new list's id, if the write knows that; otherwise the list's coarse tag | the list's tag |
 //! | inserts | the list's tag | the list's tag |
 
-pub(super) mod claim;
+pub(super) mod id_question;
 pub(super) mod link;
 pub(super) mod row_tags;
 pub(super) mod selection;

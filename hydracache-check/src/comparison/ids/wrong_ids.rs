@@ -5,7 +5,7 @@
 use hydracache_runtime::check_support::Row;
 use syn::{BinOp, Expr};
 
-use super::claim::Claim;
+use super::id_question::IdQuestion;
 use super::selection::Selection;
 use super::template::Template;
 use crate::model::bindings::{Arguments, Binding, Value};
@@ -20,7 +20,7 @@ pub(crate) struct OtherId {
     pub(crate) may_be_equal: bool,
 }
 
-impl Claim<'_> {
+impl IdQuestion<'_> {
     pub(crate) fn other_id(&self) -> Option<OtherId> {
         let of_write = self.tags_of_write();
         if !of_write.iter().all(|tag| self.is_own_argument(*tag)) {

@@ -120,7 +120,7 @@ fn item_at(catalog: &Catalog<'_>, path: &[String]) -> Option<Value> {
         return Some(if name == "Table" { Value::Entity(table) } else { column(catalog, table, name) });
     }
     if name == "COLUMN" {
-        let module = owner.strip_suffix(&["Entity".to_owned()]).unwrap_or(owner);
+        let module = owner.trim_suffix(&["Entity".to_owned()]);
         return catalog.table_at(Library::SeaOrm, module).map(Value::TypedColumns);
     }
     let (owner, module) = owner.split_last()?;

@@ -70,7 +70,7 @@ pub(super) fn place_in(relations: &[Relation], column: &Column, schema: &Schema)
     only(owners)?.place(&column.name)
 }
 
-/// The same, but with a qualifier the column may also belong to a query around the last one.
+/// The place of a column in the last query. With a qualifier, it may also belong to a query around that.
 pub(super) fn place_around(scopes: &[Vec<Relation>], column: &Column, schema: &Schema) -> Option<Place> {
     let local = place_in(scopes.last()?, column, schema);
     if local.is_some() {

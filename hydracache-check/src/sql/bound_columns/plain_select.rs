@@ -156,7 +156,7 @@ impl<'q> Plain<'q> {
         (0..self.relations.len()).map(|at| of_use(at).map(|place| place.column.clone()).collect()).collect()
     }
 
-    /// The same with the columns of the order. `None` if those are unknown.
+    /// The deciding columns of each use, including those of the order. `None` if those are unknown.
     pub(super) fn deciding_in_page(&self) -> Option<Vec<Names>> {
         let mut all = self.deciding();
         for place in self.places_of_order()? {

@@ -18,7 +18,7 @@ pub(crate) enum Returned {
     InsertId(Value),
     /// Columns of a returned row, by their positions.
     Positions(Vec<(usize, Value)>),
-    /// The same, by their names.
+    /// Columns of a returned row, by their names.
     Columns(Vec<(String, Value)>),
 }
 

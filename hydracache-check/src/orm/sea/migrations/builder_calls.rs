@@ -2,13 +2,13 @@
 
 use syn::Expr;
 
-use super::builders::{Builder, Kind, Step};
+use super::builders::{Builder, CallPlace, Kind, Step};
 use super::column_options::{computes_column, has_computing_string};
 use super::terms::Term;
 use super::walk::Walk;
 use crate::model::effects::ALL;
 use crate::orm::catalog::Scope;
-use crate::source::{Adapter, FileId, FunctionId, Unreadable, line_of, name_of, words};
+use crate::source::{Adapter, FunctionId, Unreadable, line_of, name_of, words};
 
 impl Walk<'_> {
     pub(super) fn path(&mut self, path: &[String]) -> Term {
@@ -37,7 +37,7 @@ impl Walk<'_> {
         if let Some(own) = self.callee(&path, Some(arguments.len())) {
             return self.enter(own, arguments);
         }
-        let place = (self.function().file, line_of(call.paren_token.span.open()));
+        let place = CallPlace { file: self.function().file, line: line_of(call.paren_token.span.open()) };
         // An import may have renamed the type.
         let candidates = self.catalog.resolve(Scope::of_function(self.function()), &path);
         if let Some(kind) = candidates.iter().find_map(|candidate| Kind::of(candidate)) {
@@ -60,7 +60,7 @@ impl Walk<'_> {
         let name = name_of(&call.method);
         let receiver = self.term(&call.receiver);
         let arguments: Vec<_> = call.args.iter().map(|argument| self.term(argument)).collect();
-        let place = (self.function().file, line_of(call.method.span()));
+        let place = CallPlace { file: self.function().file, line: line_of(call.method.span()) };
         if hides_key(&receiver, &name, &arguments) {
             self.doubt(place);
         }
@@ -158,7 +158,7 @@ impl Walk<'_> {
         }
     }
 
-    fn doubt(&mut self, (file, line): (FileId, usize)) {
+    fn doubt(&mut self, CallPlace { file, line }: CallPlace) {
         self.history.unreadable.push(Unreadable {
             file: self.catalog.source.files[file].shown.clone(),
             line,

@@ -3,6 +3,13 @@
 use super::terms::Term;
 use crate::source::FileId;
 
+/// Where a migration makes a call.
+#[derive(Clone, Copy)]
+pub(super) struct CallPlace {
+    pub(super) file: FileId,
+    pub(super) line: usize,
+}
+
 #[derive(Clone, Copy, PartialEq)]
 pub(super) enum Kind {
     AddKey,
@@ -33,7 +40,7 @@ impl Kind {
 #[derive(Clone)]
 pub(super) struct Builder {
     pub(super) kind: Kind,
-    pub(super) place: (FileId, usize),
+    pub(super) place: CallPlace,
     /// The name and the arguments of each method that was called on it.
     pub(super) calls: Vec<(String, Vec<Term>)>,
     /// Whether nothing has taken it since its last change.
@@ -51,7 +58,7 @@ pub(super) enum Step {
         key: String,
     },
     /// A key that may have an action, but that is not understood.
-    Doubt((FileId, usize)),
+    Doubt(CallPlace),
 }
 
 impl Builder {

@@ -12,7 +12,7 @@ use crate::program::{Invalidations, Program, Read, SchemaTag};
 use crate::source::FunctionId;
 
 /// The question whether one of a function's tags has the right id for a change and a use.
-pub(crate) struct Claim<'a> {
+pub(crate) struct IdQuestion<'a> {
     pub(crate) program: &'a Program<'a>,
     pub(crate) concern: &'a Concern<'a>,
     pub(crate) function: FunctionId,
@@ -22,7 +22,7 @@ pub(crate) struct Claim<'a> {
     pub(crate) used: &'a Use,
 }
 
-impl Claim<'_> {
+impl IdQuestion<'_> {
     /// For an exact tag that is named after the schema.
     pub(crate) fn is_proved(&self) -> bool {
         let of_read = self.tags_of_read();
