@@ -45,7 +45,7 @@ impl DbCache {
     ///
     /// # Errors
     ///
-    /// The same as [`transaction`](Self::transaction).
+    /// The errors of [`transaction`](Self::transaction).
     ///
     /// # Cancellation
     ///

@@ -44,7 +44,7 @@ impl<T: CacheValue> DbQuery<T> {
     ///
     /// # Errors
     ///
-    /// The same as [`diesel_one`](Self::diesel_one).
+    /// The errors of [`diesel_one`](Self::diesel_one).
     ///
     /// ```
     /// use hydracache_db::diesel::{DbCache, diesel};
@@ -71,7 +71,7 @@ impl<T: CacheValue> DbQuery<T> {
     ///
     /// # Errors
     ///
-    /// The same as [`diesel_one`](Self::diesel_one).
+    /// The errors of [`diesel_one`](Self::diesel_one).
     pub fn diesel_all<E, F>(self, load: F) -> impl Future<Output = Result<Vec<T>>> + Send
     where
         E: Into<BoxError> + 'static,

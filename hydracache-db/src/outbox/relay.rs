@@ -188,7 +188,7 @@ impl<DB: OutboxDatabase> OutboxRelay<DB> {
     ///
     /// # Cancel safety
     ///
-    /// The same as [`run_once`](Self::run_once).
+    /// Cancelling it is like cancelling [`run_once`](Self::run_once).
     pub async fn run(&self, every: Duration) {
         let mut was_working = true;
         loop {

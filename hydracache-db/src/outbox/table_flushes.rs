@@ -11,16 +11,16 @@ use hydracache_runtime::db_support::{ProblemKind, problems_of, report};
 use super::reader::Row;
 use super::{OutboxKind, OutboxRecord};
 
-/// The number of flushes in one [`WINDOW`] that is a problem. A migration or a nightly import stays below it.
+/// The number of flushes in one [`SPAN`] that is a problem. A migration or a nightly import stays below it.
 const TOO_MANY: u32 = 10;
-const WINDOW: Duration = Duration::from_secs(3600);
+const SPAN: Duration = Duration::from_secs(3600);
 
 /// The recent flushes of one follower or relay.
 #[derive(Debug, Default)]
-pub(super) struct TableFlushes(Mutex<HashMap<Flush, Window>>);
+pub(super) struct TableFlushes(Mutex<HashMap<Flush, Span>>);
 
 #[derive(Debug, Clone, Copy)]
-struct Window {
+struct Span {
     start: Instant,
     flushes: u32,
     last_flush: Instant,
@@ -68,26 +68,25 @@ impl TableFlushes {
         }
     }
 
-    /// Returns the number of such flushes in the current window.
+    /// Returns the number of such flushes in the current span.
     fn add(&self, flush: &Flush, now: Instant) -> u32 {
-        let mut windows = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        let empty = Window { start: now, flushes: 0, last_flush: now };
-        let window = windows.entry(flush.clone()).or_insert(empty);
-        if now.duration_since(window.start) >= WINDOW {
-            *window = empty;
+        let mut spans = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let empty = Span { start: now, flushes: 0, last_flush: now };
+        let span = spans.entry(flush.clone()).or_insert(empty);
+        if now.duration_since(span.start) >= SPAN {
+            *span = empty;
         }
-        window.last_flush = now;
-        window.flushes += 1;
-        window.flushes
+        span.last_flush = now;
+        span.flushes += 1;
+        span.flushes
     }
 
-    /// Withdraws the problem of each table that has had no flush for a whole window, as after a migration.
+    /// Withdraws the problem of each table that has had no flush for a whole span, as after a migration.
     pub(super) fn withdraw(&self, now: Instant, caches: &[HydraCache]) {
-        let mut windows = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        let quiet: Vec<_> =
-            windows.extract_if(|_, window| now.duration_since(window.last_flush) >= WINDOW).collect();
+        let mut spans = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let quiet: Vec<_> = spans.extract_if(|_, span| now.duration_since(span.last_flush) >= SPAN).collect();
         for (Flush { table, .. }, _) in quiet {
-            if windows.keys().all(|recent| recent.table != table) {
+            if spans.keys().all(|recent| recent.table != table) {
                 for problems in caches.iter().map(problems_of) {
                     problems.remove(ProblemKind::FeedFlushes, &table);
                 }
@@ -176,8 +175,8 @@ mod tests {
         let start = Instant::now();
         assert_eq!(flushes.add(&users, start), 1);
         assert_eq!(flushes.add(&posts, start), 1);
-        assert_eq!(flushes.add(&users, start + WINDOW / 2), 2);
-        assert_eq!(flushes.add(&users, start + WINDOW), 1);
+        assert_eq!(flushes.add(&users, start + SPAN / 2), 2);
+        assert_eq!(flushes.add(&users, start + SPAN), 1);
     }
 
     #[test]
@@ -189,8 +188,8 @@ mod tests {
         let start = Instant::now();
         flushes.add(&first, start);
         problems_of(&caches[0]).add_finding(ProblemKind::FeedFlushes, "users", &first.finding());
-        flushes.add(&second, start + WINDOW / 2);
-        for (now, listed) in [(start + WINDOW, 1), (start + WINDOW * 3 / 2, 0)] {
+        flushes.add(&second, start + SPAN / 2);
+        for (now, listed) in [(start + SPAN, 1), (start + SPAN * 3 / 2, 0)] {
             flushes.withdraw(now, &caches);
             assert_eq!(runtime.problems().len(), listed);
         }

@@ -40,7 +40,8 @@ async fn trim_rows<DB: OutboxDatabase>(
 ) -> ::sqlx::Result<u64> {
     DB::put_in_order(pool, 0).await?;
     let seconds = i64::try_from(age.as_secs()).unwrap_or(i64::MAX).min(i64::from(i32::MAX));
-    let (mut after, mut deleted) = ((0, 0), 0);
+    let mut after = Place { position: 0, id: 0 };
+    let mut deleted = 0;
     if DB::DIALECT == Dialect::Postgres {
         deleted += DB::execute(pool, vec![Statement::new(DELETE_RESTORED, [])]).await?;
     }
@@ -56,7 +57,9 @@ async fn trim_rows<DB: OutboxDatabase>(
             deleted += DB::execute(pool, vec![DB::DIALECT.delete(*first, *last, &ids)]).await?;
         }
         match rows.last() {
-            Some(&(position, id, fate)) if fate != YOUNG && rows.len() == BATCH => after = (position, id),
+            Some(&(position, id, fate)) if fate != YOUNG && rows.len() == BATCH => {
+                after = Place { position, id }
+            }
             _ => return Ok(deleted),
         }
     }
@@ -73,9 +76,16 @@ const YOUNG: i64 = 0;
 /// The row can be deleted. Other numbers mean that it is old, but must be kept.
 const DELETE: i64 = 2;
 
+/// The place of a row in the order of trimming.
+#[derive(Clone, Copy)]
+struct Place {
+    position: i64,
+    id: i64,
+}
+
 impl Dialect {
     /// Selects the oldest rows after a row: position, id and fate.
-    fn oldest(self, after: (i64, i64), seconds: i64, even_unpublished: bool) -> Statement {
+    fn oldest(self, after: Place, seconds: i64, even_unpublished: bool) -> Statement {
         let sql = match self {
             Self::Sqlite => format!(
                 "select id, id, case when created_at > strftime('%Y-%m-%d %H:%M:%f', 'now', '-' || ?1 || ' seconds') then {YOUNG} \
@@ -96,9 +106,9 @@ impl Dialect {
                  else 1 end as signed) from hydracache_outbox_log where position > ? order by position limit {BATCH}"
             ),
         };
-        let mut values = vec![seconds.into(), i64::from(even_unpublished).into(), after.0.into()];
+        let mut values = vec![seconds.into(), i64::from(even_unpublished).into(), after.position.into()];
         if self == Self::Postgres {
-            values.push(after.1.into());
+            values.push(after.id.into());
         }
         Statement::new(sql, values)
     }

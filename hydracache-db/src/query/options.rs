@@ -141,10 +141,10 @@ macro_rules! query_options_methods {
 /// Generates `only`. A query of SeaORM lacks it, because its tags come from its statement.
 macro_rules! only_method {
     () => {
-        /// Claims that no other row changes the result than those that it contains, and those whose writes
+        /// Promises that no other row changes the result than those that it contains, and those whose writes
         /// invalidate one of these tags. It is the option `only` of `#[cached]`.
         ///
-        /// | query | claim |
+        /// | query | promise |
         /// |---|---|
         /// | a list of one parent | `only([Tag::entity("users_of", team)])`. Each insert must invalidate that tag |
         /// | a row by a unique column, or by its id with a list inside | `only([])` |

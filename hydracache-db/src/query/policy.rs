@@ -71,7 +71,7 @@ impl QueryCachePolicy {
         &mut self.query_options
     }
 
-    /// Caches the result as one entity: its key and one of its tags are `name:id`. That claims a lookup by
+    /// Caches the result as one entity: its key and one of its tags are `name:id`. That promises a lookup by
     /// id, which the other rows of this entity do not change.
     pub fn entity(mut self, name: &str, id: impl KeySegment) -> Self {
         self.query_options.tags.lookup.get_or_insert_with(|| name.to_owned().into());

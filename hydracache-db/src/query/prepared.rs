@@ -107,7 +107,7 @@ impl<T: CacheValue> PreparedQuery<T> {
     ///
     /// # Errors
     ///
-    /// The same as [`DbQuery::load`], and [`NoKey`](DbErrorKind::NoKey) if the policy names no entity.
+    /// The errors of [`DbQuery::load`], and [`NoKey`](DbErrorKind::NoKey) if the policy names no entity.
     pub fn load_id<I, E, F, Fut>(
         &self,
         id: I,
@@ -136,7 +136,7 @@ impl<T: CacheValue> PreparedQuery<T> {
     ///
     /// # Errors
     ///
-    /// The same as [`DbQuery::load_optional`], and [`NoKey`](DbErrorKind::NoKey) if the policy names no
+    /// The errors of [`DbQuery::load_optional`], and [`NoKey`](DbErrorKind::NoKey) if the policy names no
     /// entity.
     pub fn load_id_optional<I, E, F, Fut>(
         &self,

@@ -168,7 +168,7 @@ impl QueryTags {
             }
         }
         let mut all: Vec<_> = names.into_iter().flat_map(any_row_of).collect();
-        // A write of all rows invalidates any claim. A lookup takes that from the rows that it shows.
+        // A write of all rows overrides any promise. A lookup takes that from the rows that it shows.
         let unseen = if self.only.is_some() { &inner[..] } else { &[] };
         all.extend(unseen.iter().chain(hidden).flat_map(|name| collections_of(name)));
         all

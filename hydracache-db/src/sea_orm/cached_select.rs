@@ -145,7 +145,7 @@ impl<Q, S> CachedSelect<Q, S> {
         self
     }
 
-    /// The same query with another type of rows.
+    /// This query with another type of rows.
     fn with_rows<R: SelectorTrait>(self, change: impl FnOnce(Q) -> Q) -> CachedSelect<Q, R> {
         let Self { query, db, policy, entities, cached_in_transaction, .. } = self;
         CachedSelect { query: change(query), db, policy, entities, cached_in_transaction, rows: PhantomData }

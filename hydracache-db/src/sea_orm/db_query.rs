@@ -50,7 +50,7 @@ impl<T: CacheValue> DbQuery<T> {
     ///
     /// # Errors
     ///
-    /// The same as [`sea_one`](Self::sea_one), except `NotFound`.
+    /// The errors of [`sea_one`](Self::sea_one), except `NotFound`.
     pub fn sea_optional<E, F, Fut>(self, load: F) -> impl Future<Output = Result<Option<T>>> + Send
     where
         E: Into<BoxError>,
@@ -64,7 +64,7 @@ impl<T: CacheValue> DbQuery<T> {
     ///
     /// # Errors
     ///
-    /// The same as [`sea_one`](Self::sea_one), except `NotFound`.
+    /// The errors of [`sea_one`](Self::sea_one), except `NotFound`.
     pub fn sea_all<E, F, Fut>(self, load: F) -> impl Future<Output = Result<Vec<T>>> + Send
     where
         E: Into<BoxError>,

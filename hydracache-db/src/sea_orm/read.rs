@@ -47,13 +47,13 @@ where
     ///
     /// # Errors
     ///
-    /// The same as [`one`](Self::one), and [`NotFound`](crate::DbErrorKind::NotFound) if there is no row.
+    /// The errors of [`one`](Self::one), and [`NotFound`](crate::DbErrorKind::NotFound) if there is no row.
     /// That is not cached. It also ignores a cached result of [`one`](Self::one) without a row, and asks the
     /// database again.
     ///
     /// # Cancel safety
     ///
-    /// The same as [`one`](Self::one).
+    /// Cancelling it is like cancelling [`one`](Self::one).
     #[track_caller]
     pub fn require_one<'c, D: SeaOrmSource<'c>>(
         self,
@@ -70,11 +70,11 @@ where
     ///
     /// # Errors
     ///
-    /// The same as [`one`](Self::one).
+    /// The errors of [`one`](Self::one).
     ///
     /// # Cancel safety
     ///
-    /// The same as [`one`](Self::one).
+    /// Cancelling it is like cancelling [`one`](Self::one).
     #[track_caller]
     pub fn all<'c, D: SeaOrmSource<'c>>(
         self,

@@ -146,7 +146,7 @@ where
     ///
     /// # Errors
     ///
-    /// The same as [`load_many`](Self::load_many), with the error of sqlx as the source.
+    /// The errors of [`load_many`](Self::load_many), with the error of sqlx as the source.
     pub fn sqlx_many<DB, Q>(
         mut self,
         pool: &Pool<DB>,

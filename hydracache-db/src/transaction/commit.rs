@@ -74,7 +74,7 @@ pub(crate) async fn wait_for_other_processes(invalidated: WriteReceipt) {
     db_support::after_commit().await;
 }
 
-/// The same on a thread that may block.
+/// Waits for the other processes after a commit, on a thread that may block.
 #[cfg(feature = "diesel")]
 pub(crate) fn block_for_other_processes(invalidated: WriteReceipt) {
     db_support::log_failed_commit(invalidated.wait_blocking());

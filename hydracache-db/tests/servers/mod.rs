@@ -98,7 +98,7 @@ pub(crate) async fn postgres_socket(url: &str) -> Option<String> {
     is_here(&format!("{folder}/.s.PGSQL.{}", pool.connect_options().get_port())).then(|| folder.to_owned())
 }
 
-/// The same database over the Unix socket of PostgreSQL, MySQL or MariaDB.
+/// The URL of this database over the Unix socket of PostgreSQL, MySQL or MariaDB.
 #[cfg(all(feature = "sqlx-postgres", feature = "sqlx-mysql"))]
 pub(crate) async fn over_socket(url: &str) -> Option<String> {
     if url.starts_with("postgres") {

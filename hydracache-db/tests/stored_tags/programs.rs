@@ -1,4 +1,4 @@
-//! The same reads and writes, for entities with different names.
+//! One set of reads and writes, for entities with different names.
 
 use std::cell::Cell;
 

@@ -1,6 +1,6 @@
 //! Names and values as text in SQL.
 
-/// The same text as `value::text`, without a cast. The owner of a type can define its casts, which would run
+/// The text of `value::text`, without a cast. The owner of a type can define its casts, which would run
 /// with the rights of the function. Only a superuser can define the output function that `concat` calls.
 ///
 /// `coalesce` turns a domain into its base type.

@@ -61,7 +61,7 @@ impl TestDatabase {
         Some(Self::at(kind, url, folder).await)
     }
 
-    /// The same on MySQL, which the adapters of MariaDB can use.
+    /// Creates the database on MySQL, which the adapters of MariaDB can use.
     pub(crate) async fn on_mysql() -> Option<Self> {
         Some(Self::at(Kind::MariaDb, servers::mysql().await?, None).await)
     }

@@ -38,7 +38,7 @@ impl Rows {
         Self::counted_as(sql, &self.number.to_string())
     }
 
-    /// The same, with a placeholder for [`number`](Self::number).
+    /// The query with an additional column, which is a placeholder for [`number`](Self::number).
     pub(crate) fn counted_as(sql: &str, number: &str) -> String {
         sql.replacen("select ", &format!("select id * 0 + {number} as reader, "), 1)
     }

@@ -52,7 +52,7 @@ pub(crate) async fn different_queries_have_different_entries(place: Place) {
     assert_eq!(up.cached(&place.cache).all(&place.db).await.unwrap()[0].id, 42);
     assert_eq!(down.cached(&place.cache).all(&place.db).await.unwrap()[0].id, 43);
     assert_eq!(all().limit(1).cached(&place.cache).all(&place.db).await.unwrap().len(), 1);
-    // The same statement as before, but for a row instead of a list.
+    // The statement above, but for a row instead of a list.
     assert_eq!(all().cached(&place.cache).one(&place.db).await.unwrap().unwrap().id, 42);
     assert_eq!(all().offset(1).cached(&place.cache).one(&place.db).await.unwrap().unwrap().id, 43);
     place.run("delete from users").await;

@@ -82,7 +82,7 @@ impl<I: 'static, K: StoredKey, V: Value, const N: usize> Place<I, K, V, N> {
     /// `None` if the table is for another function or another context.
     #[inline(always)]
     pub(super) fn in_table(table: AnyTable, context: &[Borrowed; N]) -> Option<Self> {
-        // The same function has the same types in its context.
+        // A function always has the same types in its context.
         let table = table.downcast::<Table<I, K, V, N>>().ok()?;
         let mut positions = [Position::WHOLE; N];
         for index in 0..N {
