@@ -46,15 +46,11 @@ async fn derived(list: u64, rows: u64) -> Vec<Post> {
     (0..rows).map(|id| Post { id, title: format!("title {id}") }).collect()
 }
 
-#[cfg(unix)]
 fn cpu_time() -> Result<Duration, Box<dyn Error>> {
-    let time = rustix::time::clock_gettime(rustix::time::ClockId::ProcessCPUTime);
-    Ok(Duration::try_from(time)?)
-}
-
-#[cfg(not(unix))]
-fn cpu_time() -> Result<Duration, Box<dyn Error>> {
-    Err("this program measures CPU time only on Unix".into())
+    cfg_select! {
+        unix => Ok(Duration::try_from(rustix::time::clock_gettime(rustix::time::ClockId::ProcessCPUTime))?),
+        _ => Err("this program measures CPU time only on Unix".into()),
+    }
 }
 
 /// The CPU time of `miss`, with the work that the cache does after the call has returned.

@@ -55,17 +55,15 @@ pub(crate) fn description() -> String {
     )
 }
 
-/// The CPU time of this process so far.
-#[cfg(unix)]
+/// The CPU time of this process so far. It is measured only on Unix.
 pub(crate) fn cpu_nanos() -> f64 {
-    let time = rustix::time::clock_gettime(rustix::time::ClockId::ProcessCPUTime);
-    crate::number::nanos(Duration::try_from(time).expect("CPU time is not negative"))
-}
-
-/// Not measured on this system.
-#[cfg(not(unix))]
-pub(crate) fn cpu_nanos() -> f64 {
-    f64::NAN
+    cfg_select! {
+        unix => {
+            let time = rustix::time::clock_gettime(rustix::time::ClockId::ProcessCPUTime);
+            crate::number::nanos(Duration::try_from(time).expect("CPU time is not negative"))
+        }
+        _ => f64::NAN,
+    }
 }
 
 fn cpu() -> Option<String> {

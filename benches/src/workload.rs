@@ -74,7 +74,7 @@ pub(crate) type Key = ArrayString<48>;
 pub(crate) fn key(id: u64) -> Key {
     let mut key = Key::new();
     key.push_str("users.get@0:user:");
-    key.push_str(itoa::Buffer::new().format(id));
+    key.push_str(id.format_into(&mut std::fmt::NumBuffer::new()));
     key
 }
 

@@ -10,7 +10,7 @@ pub(crate) fn ids(keys: u64, seed: u64) -> impl Iterator<Item = u64> {
     ranks(keys, seed).map(|rank| rank * 2_654_435_761 % 1_000_000_007)
 }
 
-/// The same by their popularity, from 0.
+/// The sequence of [`ids`], with each id as its rank by popularity, from 0.
 pub(crate) fn ranks(keys: u64, seed: u64) -> impl Iterator<Item = u64> {
     ranks_with(EXPONENT, keys, seed)
 }

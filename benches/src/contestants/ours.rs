@@ -44,7 +44,7 @@ pub(crate) const MISSES: &[ContestantSpec] = &[
     },
 ];
 
-/// The same function in a cache that nobody watches, and in one that the actuator watches.
+/// One function in a cache that nobody watches, and in one that the actuator watches.
 pub(crate) const WATCHED: [ContestantSpec; 2] = [
     ContestantSpec {
         name: "`#[cached]` async, no actuator",
@@ -78,7 +78,8 @@ pub(crate) fn runtime_with(cache: HydraCache) -> hydracache::RuntimeBuilder {
     runtime_with_named(cache, &[])
 }
 
-/// The same with some named caches. It has the others too, because all functions need theirs.
+/// A runtime with this default cache and some named ones. It has the others too, because all functions need
+/// theirs.
 pub(crate) fn runtime_with_named(
     cache: HydraCache,
     given: &[(&str, HydraCache)],

@@ -61,7 +61,7 @@ fn get(name: &'static str, entries: u64) -> Contestant {
     let call = async move |id: u64| {
         let mut key = ArrayString::<48>::new();
         key.push_str("db:user:");
-        key.push_str(itoa::Buffer::new().format(id));
+        key.push_str(id.format_into(&mut std::fmt::NumBuffer::new()));
         // The cached type is `Option`, because a row may not exist.
         cache.get::<Option<Record>>(&key).await.expect("the type is right").flatten().expect("it is stored")
     };

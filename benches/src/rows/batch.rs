@@ -102,7 +102,7 @@ pub(crate) fn measure(effort: Effort) -> Section {
 }
 
 /// Adds a sample: the nanoseconds of one `join_all` of `count` calls with new ids, in a row of `repeats`.
-async fn sample<F: Future>(figures: &mut Figures, (count, repeats): (u64, u64), call: impl Fn(u64) -> F) {
+async fn sample<F: Future>(figures: &mut Figures, count: u64, repeats: u64, call: impl Fn(u64) -> F) {
     static NEXT: AtomicU64 = AtomicU64::new(0);
     let row = async || {
         for _ in 0..repeats {
@@ -128,11 +128,11 @@ async fn with_trivial_source(rounds: usize, section: &mut Section) {
         figures(["`batch`, a lone miss", "`DataLoader`, one key", "`DataLoader` without a delay, one key"]);
     let many =
         figures(["`batch`, 100 keys", "`DataLoader`, 100 keys", "`DataLoader` without a delay, 100 keys"]);
-    for (size, mut all) in [((1, 10), lone), ((100, 1), many)] {
+    for (count, repeats, mut all) in [(1, 10, lone), (100, 1, many)] {
         for _ in 0..rounds {
-            sample(&mut all[0], size, numbers::one).await;
-            sample(&mut all[1], size, |id| usual.load_one(id)).await;
-            sample(&mut all[2], size, |id| eager.load_one(id)).await;
+            sample(&mut all[0], count, repeats, numbers::one).await;
+            sample(&mut all[1], count, repeats, |id| usual.load_one(id)).await;
+            sample(&mut all[2], count, repeats, |id| eager.load_one(id)).await;
         }
         section.times(&all, &all[0]);
     }
@@ -159,9 +159,9 @@ async fn with_postgres(rounds: usize, section: &mut Section) {
     ]);
     let row = |id: u64| (id % ROWS).cast_signed();
     for _ in 0..rounds {
-        sample(&mut all[0], (100, 1), |id| users::one(&pool, row(id))).await;
-        sample(&mut all[1], (100, 1), |id| user(&pool, row(id))).await;
-        sample(&mut all[2], (100, 1), |id| loader.load_one(row(id))).await;
+        sample(&mut all[0], 100, 1, |id| users::one(&pool, row(id))).await;
+        sample(&mut all[1], 100, 1, |id| user(&pool, row(id))).await;
+        sample(&mut all[2], 100, 1, |id| loader.load_one(row(id))).await;
     }
     sqlx::raw_sql("drop table hydracache_bench_users").execute(&pool).await.expect("the server runs");
     section.times(&all, &all[0]);

@@ -1,7 +1,7 @@
 //! What a second tier on the disk costs, compared with the disk store of `cached` and with plain files.
 //!
-//! Our miss claims its key for all processes, and writes a file. `cached` writes to one database, which only
-//! one process can open. Our first hit also reads three markers, and the metadata of two files.
+//! Our miss takes a load lock for all processes, and writes a file. `cached` writes to one database, which
+//! only one process can open. Our first hit also reads three markers, and the metadata of two files.
 
 #![allow(clippy::unnecessary_wraps, reason = "the disk store of `cached` needs a `Result`")]
 
@@ -54,7 +54,7 @@ fn time<R>(ids: Range<u64>, call: impl Fn(u64) -> R) -> f64 {
     nanos(began.elapsed()) / as_f64(count)
 }
 
-/// The same after each id was read a few times.
+/// Nanoseconds for each id, after each was read a few times.
 fn repeated<R>(ids: Range<u64>, call: impl Fn(u64) -> R) -> f64 {
     (0..4).fold(0.0, |_, _| time(ids.clone(), &call))
 }

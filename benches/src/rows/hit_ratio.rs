@@ -70,7 +70,7 @@ pub(crate) fn measure_small(_: Effort) -> Section {
 }
 
 /// Each request is drawn by itself, so a recent key is no more likely than before. That is the worst case for
-/// a window of new entries.
+/// a queue for new entries.
 pub(crate) fn measure_zipf(_: Effort) -> Section {
     let cases = [0.8, zipf::EXPONENT].map(|skew| (format!("Zipf {skew}"), zipf_trace(skew), SMALL_SIZES));
     compare("Hit ratio of small caches with Zipf keys", &cases)

@@ -48,19 +48,19 @@ pub(crate) fn measure(effort: Effort) -> Section {
     for (name, kind) in [("cluster, logs in memory", "memory"), ("cluster, log files", "files")] {
         let free = [(); 3].map(|()| TcpListener::bind("127.0.0.1:0").expect("there is a free port"));
         let seeds = free.map(|port| port.local_addr().expect("it is bound").to_string()).join(",");
-        measure_one(&mut section, name, (kind, &seeds), effort);
+        measure_one(&mut section, name, kind, &seeds, effort);
     }
     let Some(server) = Server::start() else {
         section.note("Redis is not measured: there is no `redis-server` in `PATH`.");
         return section;
     };
     for (name, kind) in [("`RedisTier`", "tier"), ("`RedisBus`", "bus")] {
-        measure_one(&mut section, name, (kind, &server.url), effort);
+        measure_one(&mut section, name, kind, &server.url, effort);
     }
     section
 }
 
-fn measure_one(section: &mut Section, name: &str, (kind, address): (&str, &str), effort: Effort) {
+fn measure_one(section: &mut Section, name: &str, kind: &str, address: &str, effort: Effort) {
     let rounds = if effort.quick { 50 } else { 500 };
     let mut processes = [0, 1, 2].map(|number| Process::start(&format!("{kind} {address} {number}")));
     let mut times = [const { Vec::new() }; 3];

@@ -31,7 +31,7 @@ pub(crate) enum Form {
     NoCache,
     /// moka's `try_get_with`.
     Moka,
-    /// The same with a stale fallback by hand, see [`Service::moka_or_stale`].
+    /// moka's `try_get_with` with a stale fallback by hand, see [`Service::moka_or_stale`].
     MokaStale,
     /// Its load is cancelled with its caller, as that of moka is.
     Borrowed,

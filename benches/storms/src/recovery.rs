@@ -113,7 +113,7 @@ struct Outcome {
     served: usize,
     /// How long after the recovery the last late, patient call began that has failed.
     last_failure: Duration,
-    /// The same for one that has got an expired value.
+    /// How long after the recovery the last late, patient call began that has got an expired value.
     last_expired: Duration,
 }
 

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::future::pending;
+use std::mem::DropGuard;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock};
 use std::time::Duration;
 
@@ -114,15 +115,6 @@ pub(crate) struct Source {
     requests: Mutex<Requests>,
 }
 
-/// Counts a request as open, until it ends or is dropped.
-struct Open<'a>(&'a Source);
-
-impl Drop for Open<'_> {
-    fn drop(&mut self) {
-        self.0.requests().open -= 1;
-    }
-}
-
 impl Source {
     pub(crate) fn new(conditions: Conditions) -> Self {
         let connections = match conditions.server {
@@ -168,7 +160,8 @@ impl Source {
         Ok(began)
     }
 
-    fn open(&self, key: u32) -> Open<'_> {
+    /// Counts a request as open, until it ends or is dropped.
+    fn open(&self, key: u32) -> DropGuard<&Self, fn(&Self)> {
         let mut requests = self.requests();
         requests.open += 1;
         if let Some(began) = self.weather_began.get() {
@@ -176,7 +169,7 @@ impl Source {
             requests.starts.push(start);
             *requests.by_key.entry(key).or_default() += 1;
         }
-        Open(self)
+        DropGuard::new(self, |source| source.requests().open -= 1)
     }
 
     fn schedule_disconnect(&self, caller: usize) {

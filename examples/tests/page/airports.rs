@@ -16,7 +16,7 @@ pub(crate) async fn test(test: impl AsyncFnOnce(&Browser)) {
     test_with(&[], test).await;
 }
 
-/// The same with environment variables for the service.
+/// Runs a test with the page, and with environment variables for the service.
 pub(crate) async fn test_with(variables: &[(&str, &str)], test: impl AsyncFnOnce(&Browser)) {
     let mut service = command();
     service.envs(variables.iter().copied());

@@ -120,7 +120,7 @@ impl Cell {
         cells
     }
 
-    /// The same storm and crowd for moka, which does not measure its loads.
+    /// This storm and crowd for moka, which does not measure its loads.
     pub(crate) fn with_moka(self) -> Self {
         Self { form: Form::Moka, is_warm: false, ..self }
     }

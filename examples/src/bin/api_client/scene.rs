@@ -66,7 +66,7 @@ impl Scene {
         Ok(Self { client: client(config)?, upstream })
     }
 
-    /// The same server, with a new client whose cache has this size.
+    /// This server, with a new client whose cache has this size.
     pub fn with_cache_size(&self, cache_size: u64) -> anyhow::Result<Self> {
         let config = Config { cache_size, ..self.client.config.clone() };
         Ok(Self { client: client(config)?, upstream: self.upstream.clone() })

@@ -18,7 +18,7 @@ pub(crate) fn counters(stats: &CacheStats) -> Counters {
 
 /// The counter behind a metric: `cache-hits` is `hits`.
 pub(crate) fn counter_of(metric: &str) -> &str {
-    metric.strip_prefix("cache-").unwrap_or(metric)
+    metric.trim_prefix("cache-")
 }
 
 /// Compares by how much a counter has grown during the run, on all nodes together.

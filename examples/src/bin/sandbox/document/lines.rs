@@ -12,17 +12,17 @@ pub(super) fn unclosed_bracket(text: &str) -> Option<Mistake> {
             match (letter, open.last()) {
                 ('{' | '[', _) => open.push((line, letter)),
                 ('}', Some((_, '{'))) | (']', Some((_, '['))) => _ = open.pop(),
-                ('}' | ']', Some(&innermost)) => return Some(unclosed(innermost)),
+                ('}' | ']', Some(&(opened, bracket))) => return Some(unclosed(opened, bracket)),
                 _ => {}
             }
         }
     }
     // In JSON, each later `}` closes the mapping before its own, so the outermost says nothing.
     let is_whole_document = open.len() == 1 && text.trim_start().starts_with('{');
-    open.pop().filter(|_| !is_whole_document).map(unclosed)
+    open.pop().filter(|_| !is_whole_document).map(|(line, bracket)| unclosed(line, bracket))
 }
 
-fn unclosed((line, bracket): (u64, char)) -> Mistake {
+fn unclosed(line: u64, bracket: char) -> Mistake {
     let closing = if bracket == '{' { '}' } else { ']' };
     Mistake { line, text: format!("the `{bracket}` in this line is never closed; add `{closing}`") }
 }

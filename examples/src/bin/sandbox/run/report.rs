@@ -90,25 +90,25 @@ impl Check {
 
     fn count(Assertion { line, name, metric, op, value }: &Assertion, counters: &Counters) -> Self {
         let ((sign, holds), found) = (op.operator(), counters[counter_of(metric)]);
-        let claim = format!("`{metric}` {sign} {value}");
-        let problem =
-            (!holds(&found, &i64::from(*value))).then(|| format!("expected {claim}, but it is {found}"));
-        Self::new(name.clone().or(Some(claim)), *line, problem)
+        let expectation = format!("`{metric}` {sign} {value}");
+        let problem = (!holds(&found, &i64::from(*value)))
+            .then(|| format!("expected {expectation}, but it is {found}"));
+        Self::new(name.clone().or(Some(expectation)), *line, problem)
     }
 
     fn order(assertion: &OrderAssertion, events: &[Event]) -> Self {
         let OrderAssertion { line, name, assertion: Order::KindBeforeKind, before, after } = assertion;
         let first = |kind| events.iter().position(|event| event.kind == kind).ok_or(kind);
-        let claim = format!("`{}` before `{}`", word(before), word(after));
+        let expectation = format!("`{}` before `{}`", word(before), word(after));
         let problem = match (first(*before), first(*after)) {
             (Ok(before), Ok(after)) => {
-                (before >= after).then(|| format!("expected {claim}, but it came later"))
+                (before >= after).then(|| format!("expected {expectation}, but it came later"))
             }
             (Err(kind), _) | (_, Err(kind)) => {
-                Some(format!("expected {claim}, but there is no `{}`", word(kind)))
+                Some(format!("expected {expectation}, but there is no `{}`", word(kind)))
             }
         };
-        Self::new(name.clone().or(Some(claim)), *line, problem)
+        Self::new(name.clone().or(Some(expectation)), *line, problem)
     }
 }
 

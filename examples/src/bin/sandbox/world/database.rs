@@ -28,7 +28,7 @@ enum Either<S, P> {
     Postgres(P),
 }
 
-/// The same code for both databases.
+/// Runs one piece of code with either database.
 macro_rules! either {
     ($either:expr, $name:ident => $code:expr) => {
         match $either {
