@@ -1,6 +1,6 @@
 //! What the other crates of HydraCache need from this one. Not part of the public API.
 //!
-//! `bus.rs` is for the buses and tiers of `hydracache-cluster`, and `db.rs` is for `hydracache-db`.
+//! `bus.rs` is for the buses and tiers of `hydracache-cluster`, and `db/` is for `hydracache-db`.
 
 #[doc(hidden)]
 pub mod bus;

@@ -6,9 +6,10 @@ use crate::base::sync::Arc;
 use crate::cache::HydraCache;
 use crate::codegen::function::{CachedFn, Description, Entries, ValueOf, Values};
 use crate::codegen::pools::{Database, Pools, with_pools};
-use crate::codegen::reads::locate::{
-    Located, Missed, Reached, bypass_key, missed, ops_of, reach, refreshed, warn_of, with,
-};
+use crate::codegen::reads::locate::{Located, ops_of, with};
+use crate::codegen::reads::reach::{Missed, Reached, missed, reach, refreshed};
+use crate::codegen::reads::bypass::{bypass_key};
+use crate::codegen::reads::warnings::{warn_of};
 use crate::codegen::reads::lookup::{decline, declined_has_key};
 use crate::entry::Entry;
 use crate::entry::options::CacheOptions;

@@ -14,7 +14,7 @@ use std::task::{Context, Poll};
 use super::forms::BulkArgument;
 use crate::base::sync::PlainMutex;
 use crate::cache::bulk::distinct;
-use crate::codegen::reads::locate::warn_of;
+use crate::codegen::reads::warnings::{warn_of};
 use crate::codegen::reads::request::Request;
 use crate::functions::descriptors::call_site::CallSite;
 use crate::functions::descriptors::function_state::FunctionState;

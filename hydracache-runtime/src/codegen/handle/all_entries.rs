@@ -3,7 +3,8 @@
 use crate::base::sync::Arc;
 use crate::cache::HydraCache;
 use crate::cache::pending_invalidation::PendingInvalidation;
-use crate::codegen::reads::locate::{no_cache, with};
+use crate::codegen::reads::warnings::{no_cache};
+use crate::codegen::reads::locate::{with};
 use crate::engine::Initiator;
 use crate::event::CacheStats;
 use crate::functions::descriptors::call_site::{CacheChoice, CallSite};

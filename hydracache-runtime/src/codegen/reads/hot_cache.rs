@@ -7,7 +7,7 @@
 
 use std::time::Duration;
 
-use super::locate::Located;
+use super::locate::{Located};
 use super::request::Request;
 use crate::base::sync::Arc;
 use crate::cache::HydraCache;

@@ -4,7 +4,9 @@ use std::time::Duration;
 
 use super::hot_cache::offer;
 use super::load::Pending;
-use super::locate::{Located, Missed, Reached, bypass, bypass_refresh, missed, reach, refreshed, with};
+use super::locate::{Located, with};
+use super::reach::{Missed, Reached, missed, reach, refreshed};
+use super::bypass::{bypass, bypass_refresh};
 use super::refresh::Due;
 use super::request::Request;
 use crate::base::sync::Arc;
