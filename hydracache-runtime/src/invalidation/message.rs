@@ -75,8 +75,8 @@ impl CacheInvalidation {
         self.each().iter().filter(|one| !one.is_internal()).count() as u64
     }
 
-    /// The invalidation of a key that has got a new value. Its mark lets receivers count it apart. To a
-    /// receiver of 0.1.34, the mark is a tag that no entry has.
+    /// The invalidation of a key that has got a new value. Its mark lets receivers count it apart. The mark
+    /// is a tag that no entry has.
     pub(crate) fn of_put(key: &str) -> Self {
         Self::Batch(vec![Self::Tag(Reserved::Put.text().to_owned()), Self::Key(key.to_owned())])
     }

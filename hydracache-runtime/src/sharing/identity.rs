@@ -37,8 +37,8 @@ impl Audience {
 
     /// The version that a call names to the owner of its key. `None` if no owner may be asked.
     ///
-    /// A build stands in the place of the version. So an owner of another build has no such loader, even one
-    /// of 0.1.34, and declines before it loads.
+    /// A build stands in the place of the version. So an owner of another build has no such loader, and
+    /// declines before it loads.
     pub(crate) fn version_for_owner(self, stated: u32) -> Option<u32> {
         match self {
             Self::AllBuilds => Some(stated),

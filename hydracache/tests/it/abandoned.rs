@@ -180,7 +180,7 @@ async fn an_unconfirmed_value_does_not_come_from_the_second_tier() {
     let of_here = runtime_over(here.clone());
     assert_eq!(of_here.scope(by_tag()).now_or_never(), None);
     here.invalidate_key("after the other one").await.unwrap();
-    // This process ignores the pause, as one of 0.1.34 does.
+    // This process ignores the pause, because its own timeout is zero.
     let there = start().abandoned_write_timeout(Duration::ZERO).build();
     let of_there = runtime_over(there.clone());
     of_there.scope(tagged_by_value(1)).await;

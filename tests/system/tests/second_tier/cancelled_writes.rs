@@ -82,7 +82,7 @@ async fn cancel(process: &Runtime, write: impl Future) {
     assert!(on(process, async { write.now_or_never() }).await.is_none());
 }
 
-/// Runs a call in a process that stores records during the pause, as one of 0.1.34 does.
+/// Runs a call in a process that stores records during the pause, as one whose clock is far ahead does.
 async fn without_pause<T>(shared: &Shared, call: impl Future<Output = T>) -> T {
     on(&process(shared, Duration::ZERO), call).await
 }

@@ -248,9 +248,9 @@ impl Names {
 
     /// Of the markers that a load has `read` under these `names`, those that its claim has.
     ///
-    /// A start counts only once its marker has changed, because 0.1.34 reads no such marker. Otherwise each
-    /// process of a rolling deploy would take over the claims of the other release. On the disk, a tag in the
-    /// same slot changes it too.
+    /// A start counts only once its marker has changed, because 0.2.0 computes its locks in this way.
+    /// Otherwise each process of a rolling deploy would take over the loads of the other release. On the
+    /// disk, a tag in the same slot changes it too.
     pub(crate) fn in_claim(&self, names: &[String], read: &[Option<Marker>]) -> Vec<Option<Marker>> {
         let counts = |name: &str, marker: &Marker| marker.is_change() || !self.is_start(name);
         names.iter().zip(read).map(|(name, marker)| marker.filter(|marker| counts(name, marker))).collect()

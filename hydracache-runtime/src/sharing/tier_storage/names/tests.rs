@@ -67,7 +67,7 @@ fn a_changed_marker_invalidates_what_changed_it() {
     assert_eq!(names.invalidations_of("other:t:users"), []);
 }
 
-/// 0.1.34 reads the other markers in the same order, and so computes the same claim.
+/// A process of 0.2.0 must compute the same load lock.
 #[test]
 fn a_claim_has_a_start_only_after_its_invalidation() {
     let names = Names::new("cache");

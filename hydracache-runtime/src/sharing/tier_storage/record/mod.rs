@@ -274,9 +274,8 @@ impl Claim {
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(crate) struct Types {
     by_group: Vec<(u8, u64)>,
-    /// Also has the builds, each with [`Types::BUILD`] and its last hour in place of a family. So 0.1.34
-    /// keeps them when it rewrites the record. The same holds for the marks of queries, with
-    /// [`Types::QUERY`].
+    /// Also has the builds, each with [`Types::BUILD`] and its last hour in place of a family. The marks of
+    /// queries are here too, with [`Types::QUERY`]. That is where 0.2.0 reads and writes both.
     by_family: Vec<(u64, u64)>,
 }
 
