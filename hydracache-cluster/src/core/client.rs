@@ -21,8 +21,8 @@ use crate::registry::{ProcessId, Registry};
 /// The protocol of one client, as a state machine without a clock, a thread or I/O.
 ///
 /// It works like a [`Member`](super::Member): its methods are the events, and
-/// [`take_commands`](Self::take_commands) returns what to do. The same rules apply to the time and to the
-/// commands.
+/// [`take_commands`](Self::take_commands) returns what to do. A member's rules for the time and for the
+/// commands apply here too.
 #[derive(Debug)]
 pub struct Client {
     process: ProcessId,

@@ -20,7 +20,7 @@ use super::directory::{Directory, Found, is_reachable};
 /// The time between two look-ups. Chitchat itself repeats them only once a minute.
 const LOOK_AGAIN: Duration = Duration::from_secs(1);
 
-/// The same while a leader is known.
+/// The time between two look-ups while a leader is known.
 const LOOK_AGAIN_WITH_LEADER: Duration = Duration::from_secs(5);
 
 /// The result of one look at all seeds.

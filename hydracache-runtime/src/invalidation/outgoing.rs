@@ -9,7 +9,7 @@ use crate::key::zones::without_zones;
 use crate::key::{STORED_KEY_BYTES, Writer, check_key, secret, stored, whole_segments};
 
 impl CacheInvalidation {
-    /// The same invalidation with stored forms and without time zones, or a wider one. A string over the
+    /// This invalidation with stored forms and without time zones, or a wider one. A string over the
     /// limits stays as it is, and is refused where it arrives.
     pub(crate) fn outgoing(self) -> Self {
         self.changed_for_others().unwrap_or(self)

@@ -22,7 +22,7 @@ pub(crate) enum Audience {
     /// The key is of a function without a `version`. The digest of its body does not show a change in a
     /// constant or in another function.
     Build(u64),
-    /// The same, in a program whose build is unknown.
+    /// The key is of a function without a `version`, in a program whose build is unknown.
     ThisProcess,
 }
 

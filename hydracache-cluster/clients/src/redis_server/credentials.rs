@@ -75,7 +75,7 @@ impl Provider {
         })))
     }
 
-    /// The same address with the current login.
+    /// The address of `host` with the current login.
     pub(super) async fn log_in_at(&self, host: &ConnectionInfo) -> Result<ConnectionInfo, String> {
         let Some(provide) = self.0.clone() else { return Ok(host.clone()) };
         // In a task, so that a panic fails this attempt only.

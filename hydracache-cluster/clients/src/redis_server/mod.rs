@@ -46,7 +46,7 @@ pub(crate) use login::Access;
 /// | `redis://user:password@host:6379/0` | A single one. The login, the port and the number of the database can be left out. |
 /// | `redis://host-1,host-2:6380` | A cluster, or a primary with replicas. One host of them that answers is enough in a cluster. |
 /// | `redis-sentinel://host-1,host-2:26380#main` | The primary that Sentinels watch under the name `main`. |
-/// | `rediss://…`, `rediss-sentinel://…` | The same with TLS. |
+/// | `rediss://…`, `rediss-sentinel://…` | Any of those above, with TLS. |
 /// | `rediss://host#insecure`, `rediss-sentinel://host#main#insecure` | TLS that accepts any certificate, such as a self-signed one. |
 /// | `unix:///run/redis.sock` | A local one. |
 ///

@@ -211,7 +211,7 @@ fn moved(from: ConnectionInfo, to: &str) -> Result<ConnectionInfo, String> {
     Ok(at(from, host, port))
 }
 
-/// The same settings for another address.
+/// The settings of `like` for another address.
 pub(super) fn at(like: ConnectionInfo, host: String, port: u16) -> ConnectionInfo {
     let address = match like.addr().clone() {
         ConnectionAddr::TcpTls { insecure, tls_params, .. } => {

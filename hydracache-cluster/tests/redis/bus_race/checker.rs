@@ -61,7 +61,7 @@ impl Checker {
         self.check_and(client, || {})
     }
 
-    /// The same, with a step between the request and its answer.
+    /// Checks all rows, with a step between the request and its answer.
     pub(super) fn check_and(&self, client: &mut Client, step: impl FnOnce()) -> Option<()> {
         let mut is_checked = true;
         let stale = self.stale_rows(|| {

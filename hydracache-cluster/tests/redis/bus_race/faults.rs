@@ -15,7 +15,7 @@ pub(super) enum Fault {
     RestartFromSnapshot,
     /// The primary is killed, and Sentinel promotes a standby that lacks the last messages.
     FailoverWithLoss,
-    /// The same with a standby that was connected until the end.
+    /// The primary is killed, and Sentinel promotes a standby that was connected until the end.
     Failover,
     /// Sentinel promotes a standby. The former primary keeps answering reads, but has
     /// `min-replicas-to-write`.

@@ -98,7 +98,7 @@ impl Client {
         self.ask_and(request, || {})
     }
 
-    /// The same, with a step between the request and its answer.
+    /// Asks the replica, with a step between the request and its answer.
     pub(super) fn ask_and(&mut self, request: &str, step: impl FnOnce()) -> Option<Vec<u64>> {
         self.0.get_mut().write_all(format!("{request}\n").as_bytes()).ok()?;
         step();

@@ -35,7 +35,7 @@ pub(super) fn value_cached_before_skipped_entries() -> World {
     world
 }
 
-/// The same, but the old value is still being loaded when the learner skips the entries.
+/// A learner skips entries while it is still loading the old value.
 pub(super) fn load_overtaken_by_skipped_entries() -> World {
     let mut world = World::calm(3, 1, 0);
     world.conditions.load_time = 20 * SECOND;

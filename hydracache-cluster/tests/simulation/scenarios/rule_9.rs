@@ -13,7 +13,7 @@ pub(super) fn power_failure_after_the_commit() -> World {
     fail_power_and_read(world)
 }
 
-/// The same, but node 1 was killed before, between the write of the entry and its sync.
+/// Node 1 is killed between the write of an entry and its sync, and loses power after the commit.
 pub(super) fn power_failure_after_a_crash() -> World {
     let mut world = World::calm(3, 0, 0);
     world.fill(2);

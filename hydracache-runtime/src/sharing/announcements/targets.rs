@@ -11,7 +11,7 @@ use crate::key::tag::{Reserved, starts};
 /// With more targets, an announcement names their first segments, or else everything.
 const MAX_TARGETS: usize = 64;
 
-/// The same limit, with the forms that the cache adds for queries.
+/// The limit for the targets together with the forms that the cache adds for queries.
 const MAX_FORMS: usize = 4 * MAX_TARGETS;
 
 #[derive(Debug, Default)]

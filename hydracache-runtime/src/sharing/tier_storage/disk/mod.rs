@@ -149,7 +149,7 @@ impl DiskTier {
         Self { max_bytes, ..self }
     }
 
-    /// The same settings for another folder.
+    /// A tier with these settings in another folder.
     pub(crate) fn moved_to(&self, folder: &Path) -> Self {
         Self::open(folder).max_bytes(self.max_bytes)
     }
@@ -159,7 +159,7 @@ impl DiskTier {
     }
 }
 
-/// The same settings, for another cache.
+/// A clone has the folder and the settings of this tier, and can serve another cache.
 impl Clone for DiskTier {
     fn clone(&self) -> Self {
         self.moved_to(&self.path)

@@ -27,7 +27,7 @@ enum Step {
     Restart(usize),
     /// The receiver misses all late messages and subscribes again.
     Lag,
-    /// The same, but the bus does not know the positions.
+    /// The receiver misses all late messages and subscribes again, and the bus does not know the positions.
     LagWithoutPositions,
 }
 
