@@ -26,10 +26,9 @@ struct Question {
 }
 
 impl Followers {
-    /// A client asks for the log after `applied`. `epochs` are those of the members and of the registry that
-    /// it knows.
-    pub(super) fn ask(&mut self, process: ProcessId, applied: u64, epochs: (u64, u64), now: Duration) {
-        let (epoch, registry_epoch) = epochs;
+    /// A client asks for the log after `applied`. It knows the members of `epoch`, and the registry of
+    /// `registry_epoch`.
+    pub(super) fn ask(&mut self, process: ProcessId, applied: u64, epoch: u64, registry_epoch: u64, now: Duration) {
         self.0.insert(process, Question { applied, epoch, registry_epoch, asked_at: now });
     }
 
@@ -112,7 +111,7 @@ mod tests {
     fn answer(sizes: &[usize], applied: u64, now: Duration) -> Option<(u64, Option<usize>)> {
         let (log, own) = log(sizes);
         let mut followers = Followers::default();
-        followers.ask(CLIENT, applied, (1, 0), START);
+        followers.ask(CLIENT, applied, 1, 0, START);
         let answers = followers.answers(&own, &log, now);
         assert!(followers.answers(&own, &log, START).is_empty(), "one answer for each question");
         answers.into_iter().next().map(|message| match message {

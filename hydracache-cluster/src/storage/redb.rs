@@ -176,17 +176,21 @@ fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, redb::Error> {
     postcard::from_bytes(bytes).map_err(|error| redb::Error::Corrupted(format!("{error:?}")))
 }
 
-/// Makes sure that a new file is still there after a power failure.
-#[cfg(unix)]
-fn sync_folder(path: &Path) -> std::io::Result<()> {
-    let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty());
-    std::fs::File::open(folder.unwrap_or(Path::new(".")))?.sync_all()
-}
-
-/// Other systems cannot sync a folder. If they lose a new file, the member starts again with a new id.
-#[cfg(not(unix))]
-fn sync_folder(_: &Path) -> std::io::Result<()> {
-    Ok(())
+cfg_select! {
+    unix => {
+        /// Makes sure that a new file is still there after a power failure.
+        fn sync_folder(path: &Path) -> std::io::Result<()> {
+            let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty());
+            std::fs::File::open(folder.unwrap_or(Path::new(".")))?.sync_all()
+        }
+    }
+    _ => {
+        /// Other systems cannot sync a folder. If they lose a new file, the member starts again with a new
+        /// id.
+        fn sync_folder(_: &Path) -> std::io::Result<()> {
+            Ok(())
+        }
+    }
 }
 
 fn failed(what: &str, error: &redb::Error) -> Error {

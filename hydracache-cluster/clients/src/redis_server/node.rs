@@ -173,7 +173,7 @@ impl RedisServer {
             let connection = Client::open(to)?.get_multiplexed_async_connection_with_config(&config).await?;
             return Ok(Opened { connection, task, has_resp3, takes_info: true });
         };
-        let stream = self.certificates.connect((host, *port), alias.unwrap_or(host), *insecure).await;
+        let stream = self.certificates.connect(host, *port, alias.unwrap_or(host), *insecure).await;
         let stream = stream.map_err(io::Error::other)?;
         let (connection, run) =
             MultiplexedConnection::new_with_config(to.redis_settings(), stream, config).await?;

@@ -40,14 +40,15 @@ impl Certificates {
     /// Connects to a server whose certificate is valid for `name`. With `insecure`, any certificate will do.
     pub(super) async fn connect(
         &self,
-        to: (&str, u16),
+        host: &str,
+        port: u16,
         name: &str,
         insecure: bool,
     ) -> Result<TlsStream<TcpStream>, String> {
         let name = ServerName::try_from(name.to_owned()).map_err(|error| format!("`{name}`: {error}"))?;
         let connector = TlsConnector::from(Arc::new(self.config(insecure)?));
         let connected = async {
-            let stream = TcpStream::connect(to).await?;
+            let stream = TcpStream::connect((host, port)).await?;
             stream.set_nodelay(true)?;
             connector.connect(name, stream).await
         };

@@ -29,7 +29,7 @@ impl Member {
                 self.send(Peer::Client(process), message);
             }
             Message::Follow { process, applied, epoch, registry_epoch } => {
-                self.followers.ask(process, applied, (epoch, registry_epoch), self.now);
+                self.followers.ask(process, applied, epoch, registry_epoch, self.now);
                 self.handle(from, Message::Applied { process, applied });
             }
             Message::Followed { .. } => {}

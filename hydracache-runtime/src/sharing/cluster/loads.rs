@@ -77,7 +77,8 @@ impl PeerCall {
     pub(crate) fn new(
         node_id: String,
         key: &str,
-        (function, version): (&'static str, u32),
+        function: &'static str,
+        version: u32,
         arguments: Bytes,
     ) -> Self {
         Self { node_id, key: key.to_owned(), function, version, arguments, timeout: Duration::ZERO }

@@ -21,8 +21,14 @@ pub(crate) struct Breaker {
     failures: u32,
     /// No call reaches the tier before this time. Zero if the breaker is closed.
     open_until: u64,
-    openings: u64,
-    opened_at: Option<SystemTime>,
+    openings: Openings,
+}
+
+/// How often a breaker has opened, and when it did last.
+#[derive(Debug, Default, Clone, Copy)]
+pub(crate) struct Openings {
+    pub(super) count: u64,
+    pub(super) last: Option<SystemTime>,
 }
 
 impl Breaker {
@@ -49,16 +55,15 @@ impl Breaker {
         self.failures = self.failures.saturating_add(1);
         if self.failures >= FAILURES {
             if !self.is_open() {
-                self.openings += 1;
-                self.opened_at = Some(SystemTime::now());
+                self.openings.count += 1;
+                self.openings.last = Some(SystemTime::now());
             }
             self.open_until = now.plus(self.pause()).raw();
         }
     }
 
-    /// How often it has opened, and when it did last.
-    pub(crate) fn openings(&self) -> (u64, Option<SystemTime>) {
-        (self.openings, self.opened_at)
+    pub(crate) fn openings(&self) -> Openings {
+        self.openings
     }
 
     pub(crate) fn has_last_call_failed(&self) -> bool {

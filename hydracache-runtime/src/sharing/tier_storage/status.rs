@@ -3,6 +3,7 @@
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, SystemTime};
 
+use super::breaker::Openings;
 use crate::event::Durations;
 
 /// The state and the counters of the second tier of a cache. See
@@ -80,15 +81,14 @@ impl Counts {
         count.fetch_add(1, Ordering::Relaxed);
     }
 
-    /// Joins the counters with what the caller knows. The last argument is
-    /// [`Breaker::openings`](super::Breaker::openings).
+    /// Joins the counters with what the caller knows.
     pub(crate) fn status(
         &self,
         tier: &dyn super::Tier,
         available: bool,
         waiting_invalidations: u64,
         last_error: Option<String>,
-        (openings, opened_at): (u64, Option<SystemTime>),
+        openings: Openings,
     ) -> TierStatus {
         let read = |count: &AtomicU64| count.load(Ordering::Relaxed);
         let latencies = self.latency.histogram();
@@ -111,8 +111,8 @@ impl Counts {
             unreadable: read(&self.unreadable),
             median_latency: latency(0.5),
             p99_latency: latency(0.99),
-            breaker_openings: openings,
-            breaker_opened_at: opened_at,
+            breaker_openings: openings.count,
+            breaker_opened_at: openings.last,
             size: tier.size(),
         }
     }

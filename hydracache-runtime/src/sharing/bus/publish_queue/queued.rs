@@ -28,8 +28,6 @@ pub(super) struct Queued {
     pub(super) is_sent: bool,
     /// How many of its invalidations are those of a `put` and go without their mark.
     pub(super) unmarked_puts: u64,
-    /// When the first open of a write was added.
-    pub(super) opened_at: Option<Instant>,
     /// Each with the start of its wait, the oldest first.
     pub(super) resolvers: SmallVec<(Instant, Resolver), 1>,
 }
@@ -41,7 +39,6 @@ impl Queued {
             message,
             is_sent: false,
             unmarked_puts: 0,
-            opened_at: None,
             resolvers: SmallVec::new(),
         }
     }

@@ -5,7 +5,7 @@ use futures_util::FutureExt;
 use super::*;
 
 fn queue() -> PublishQueue {
-    PublishQueue::new(("a", 7), None, None)
+    PublishQueue::new("a", 7, None, None)
 }
 
 fn key(n: usize) -> CacheInvalidation {
@@ -247,7 +247,7 @@ fn sizes(queue: &PublishQueue) -> Vec<u64> {
 
 #[test]
 fn waiting_writes_share_a_message_and_only_an_oversized_write_is_split() {
-    let queue = PublishQueue::new(("a", 7), Some(encoded_len(&write(0..5))), None);
+    let queue = PublishQueue::new("a", 7, Some(encoded_len(&write(0..5))), None);
     queue.push(write(0..2));
     queue.head();
     for targets in [1, 3, 2, 7] {
@@ -284,7 +284,7 @@ impl BusConnection for Connection {
 #[test]
 fn a_write_waits_as_soon_as_the_bus_can_confirm_again() {
     let connection = Arc::new(Connection(AtomicBool::new(false), Duration::MAX));
-    let queue = PublishQueue::new(("a", 7), None, Some(connection.clone()));
+    let queue = PublishQueue::new("a", 7, None, Some(connection.clone()));
     queue.push(key(1));
     queue.failed(1, &gone());
     assert_eq!(result_of(&queue.push(key(2))), Some(Err(2)));
@@ -300,7 +300,7 @@ fn a_write_waits_as_soon_as_the_bus_can_confirm_again() {
 #[test]
 fn the_timeout_also_counts_for_a_write_behind_others() {
     let connection = Arc::new(Connection(AtomicBool::new(true), Duration::ZERO));
-    let queue = PublishQueue::new(("a", 7), None, Some(connection));
+    let queue = PublishQueue::new("a", 7, None, Some(connection));
     let tickets = [queue.push(key(1)), queue.push(key(2))];
     queue.fail_overdue();
     assert_eq!(tickets.each_ref().map(result_of), [Some(Err(1)), Some(Err(2))]);

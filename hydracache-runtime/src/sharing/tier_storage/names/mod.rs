@@ -126,7 +126,7 @@ impl Names {
 
     /// The name of the claim on a record that stays in use while one process renews it.
     pub(crate) fn claim_beside(&self, record: &str) -> String {
-        self.name('c', record.strip_prefix(&self.prefix).unwrap_or(record))
+        self.name('c', record.trim_prefix(&self.prefix))
     }
 
     /// The name of the claim that a process renews for all keys of its bulk loads.

@@ -110,16 +110,19 @@ pub(super) fn set_length(file: &File, length: u64) -> io::Result<()> {
     check_length(length).and_then(|()| file.set_len(length))
 }
 
-/// Sets bytes to zero without a write. That needs no space, and works beyond [`longest_file`].
-#[cfg(target_os = "linux")]
-pub(super) fn erase(file: &File, offset: u64, length: u64) -> io::Result<()> {
-    use rustix::fs::{FallocateFlags, fallocate};
-    Ok(fallocate(file, FallocateFlags::PUNCH_HOLE | FallocateFlags::KEEP_SIZE, offset, length)?)
-}
-
-#[cfg(not(target_os = "linux"))]
-pub(super) fn erase(_: &File, _: u64, _: u64) -> io::Result<()> {
-    Err(ErrorKind::Unsupported.into())
+cfg_select! {
+    target_os = "linux" => {
+        /// Sets bytes to zero without a write. That needs no space, and works beyond [`longest_file`].
+        pub(super) fn erase(file: &File, offset: u64, length: u64) -> io::Result<()> {
+            use rustix::fs::{FallocateFlags, fallocate};
+            Ok(fallocate(file, FallocateFlags::PUNCH_HOLE | FallocateFlags::KEEP_SIZE, offset, length)?)
+        }
+    }
+    _ => {
+        pub(super) fn erase(_: &File, _: u64, _: u64) -> io::Result<()> {
+            Err(ErrorKind::Unsupported.into())
+        }
+    }
 }
 
 /// Succeeds if there is no file at the path afterwards.
@@ -169,17 +172,21 @@ pub(super) fn read_at(file: &File, buffer: &mut [u8], offset: u64) -> io::Result
     Ok(filled)
 }
 
-/// Whether locks and writes of other machines may not be visible at once.
-#[cfg(target_os = "linux")]
-pub(super) fn is_on_network(path: &Path) -> bool {
-    /// NFS, SMB, CIFS, SMB 2 and 9P, as in `statfs(2)`.
-    const TYPES: [i128; 5] = [0x6969, 0x517B, 0xFF53_4D42, 0xFE53_4D42, 0x0102_1997];
-    rustix::fs::statfs(path).is_ok_and(|system| TYPES.contains(&(i128::from(system.f_type) & 0xFFFF_FFFF)))
-}
-
-#[cfg(not(target_os = "linux"))]
-pub(super) fn is_on_network(_: &Path) -> bool {
-    false
+cfg_select! {
+    target_os = "linux" => {
+        /// Whether locks and writes of other machines may not be visible at once.
+        pub(super) fn is_on_network(path: &Path) -> bool {
+            /// NFS, SMB, CIFS, SMB 2 and 9P, as in `statfs(2)`.
+            const TYPES: [i128; 5] = [0x6969, 0x517B, 0xFF53_4D42, 0xFE53_4D42, 0x0102_1997];
+            rustix::fs::statfs(path)
+                .is_ok_and(|system| TYPES.contains(&(i128::from(system.f_type) & 0xFFFF_FFFF)))
+        }
+    }
+    _ => {
+        pub(super) fn is_on_network(_: &Path) -> bool {
+            false
+        }
+    }
 }
 
 #[cfg(not(any(unix, windows)))]
