@@ -35,12 +35,12 @@ async fn hang(cache: HydraCache) {
     cache.get_or_load("key", CacheOptions::new(), pending::<Result<u32, Infallible>>).await.unwrap();
 }
 
-fn has_claim(server: &Server) -> bool {
+fn has_lock(server: &Server) -> bool {
     server.command(&["KEYS", "*:v:*"]).starts_with("*1")
 }
 
 #[test]
-fn a_load_that_takes_longer_than_its_claim_lives_runs_once_and_is_stored() {
+fn a_load_that_takes_longer_than_its_lock_lives_runs_once_and_is_stored() {
     let _turn = turn();
     let Some(server) = Server::start() else { return };
     let caches = [(); 5].map(|()| on(&server.url()).build());
@@ -53,7 +53,7 @@ fn a_load_that_takes_longer_than_its_claim_lives_runs_once_and_is_stored() {
     };
     run(async {
         let others = async {
-            until(async || has_claim(&server)).await;
+            until(async || has_lock(&server)).await;
             join_all(caches[1..4].iter().map(read)).await
         };
         tokio::join!(read(&caches[0]), others);
@@ -73,13 +73,13 @@ fn a_killed_loader_costs_about_a_second() {
     loader.args(["--exact", "slow_loads::a_killed_loader_costs_about_a_second"]);
     let mut loader = loader.env(URL, server.url()).spawn().unwrap();
     let cache = on(&server.url()).build();
-    run(until(async || has_claim(&server)));
+    run(until(async || has_lock(&server)));
     loader.kill().unwrap();
     loader.wait().unwrap();
     let killed = Instant::now();
     run(async {
         cache.get_or_insert_with("key", CacheOptions::new(), || ready(1_u32)).await.unwrap();
-        // Well below the life of the claim.
+        // Well below the life of the load lock.
         assert!(killed.elapsed() < crate::speed::limit(Duration::from_secs(4)), "{:?}", killed.elapsed());
         until(async || cache.tier_status().unwrap().stores == 1).await;
     });
@@ -92,7 +92,7 @@ fn a_load_that_hangs_is_waited_for_until_the_wait_timeout_and_then_replaced() {
     let caches = [(); 3].map(|()| on(&server.url()).build());
     run(async {
         tokio::spawn(hang(caches[0].clone()));
-        until(async || has_claim(&server)).await;
+        until(async || has_lock(&server)).await;
         let (timeout, begin) = (Duration::from_millis(1_500), Instant::now());
         let (options, load) =
             (RefreshOptions::new().wait_timeout(timeout), || ready(Ok::<_, Infallible>(7_u32)));
@@ -112,7 +112,7 @@ async fn quick_load(cache: &HydraCache, key: &str, options: RefreshOptions) {
     assert_eq!(cache.get_or_load_with_refresh(key, CacheOptions::new(), options, load).await.unwrap(), 7);
 }
 
-/// Lets the first cache claim a key and hang. Returns how long the second then needs for that key.
+/// Lets the first cache lock a key and hang. Returns how long the second then needs for that key.
 async fn beside_hung_load(caches: &[HydraCache; 2], key: &str, options: RefreshOptions) -> Duration {
     let hung = caches[0].clone();
     let hung_key = key.to_owned();

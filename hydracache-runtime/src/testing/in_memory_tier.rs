@@ -118,7 +118,7 @@ impl InMemoryTier {
         data.markers.clear();
     }
 
-    /// The number of values, claims of running loads included.
+    /// The number of values, load locks included.
     pub fn values(&self) -> usize {
         lock(&self.data).values.keys().filter(|name| !Names::is_types(name)).count()
     }

@@ -1,6 +1,6 @@
 //! Replaces values: in one step with a script, or in two on a server without scripts.
 //!
-//! Two steps never make an old value valid, because that depends on its markers. They can only lose a claim
+//! Two steps never make an old value valid, because that depends on its markers. They can only lose a load lock
 //! or a value.
 
 use std::sync::atomic::Ordering;

@@ -1,6 +1,6 @@
 //! Each build has its own records of the functions without a `version`, see [`Audience`].
 //!
-//! So such a key has two names. Loads claim and store the *own* name, which includes the build. The *common*
+//! So such a key has two names. Loads lock and store the *own* name, which includes the build. The *common*
 //! name is read after a miss, and may hold:
 //!
 //! | a record of | which a build |
@@ -98,7 +98,7 @@ impl SecondTier {
                     }
                 }
                 Some(None) => self.record_unreadable(),
-                Some(Some(Record::Claim(_))) | None => {}
+                Some(Some(Record::Lock(_))) | None => {}
             }
             match self.read_common(engine, (fingerprint, reader), (name.as_deref(), &read), markers).await {
                 Common::Put(found, _) => return Some(*found),

@@ -6,7 +6,7 @@
 use std::time::Duration;
 
 use super::SecondTier;
-use super::claims::{HeldClaim, Wait};
+use super::load_locks::{HeldLock, Wait};
 use super::second_tier;
 use crate::base::error::CacheResult;
 use crate::base::sync::{Arc, Ordering};
@@ -31,7 +31,7 @@ pub struct Checkpoint {
 pub struct Turn {
     position: Option<String>,
     token: Token,
-    _claim: Option<HeldClaim>,
+    _lock: Option<HeldLock>,
 }
 
 /// While it exists, the cache reads nothing from its tier. Invalidations still go there.
@@ -72,15 +72,15 @@ impl Checkpoint {
     ///
     /// If the tier does not answer.
     pub async fn take_turn(&self) -> CacheResult<Turn> {
-        let claim = self.tier.claim_beside(&self.name, &mut Wait::new(&|| TURN_TIMEOUT), true).await;
-        self.read(claim).await
+        let lock = self.tier.lock_beside(&self.name, &mut Wait::new(&|| TURN_TIMEOUT), true).await;
+        self.read(lock).await
     }
 
-    /// Reads the checkpoint. The turn keeps `claim`, and the token of the record that `finish` may replace.
-    async fn read(&self, claim: Option<HeldClaim>) -> CacheResult<Turn> {
+    /// Reads the checkpoint. The turn keeps `load lock`, and the token of the record that `finish` may replace.
+    async fn read(&self, lock: Option<HeldLock>) -> CacheResult<Turn> {
         let present = self.tier.call(self.tier.config.tier.read(Some(&self.name), &[])).await?.value;
         let position = present.as_ref().and_then(|(stored, _)| read_checkpoint(stored)).map(str::to_owned);
-        Ok(Turn { position, token: Token::of_present(present.as_ref()), _claim: claim })
+        Ok(Turn { position, token: Token::of_present(present.as_ref()), _lock: lock })
     }
 
     /// Waits until the tier has accepted the invalidations of this process, and then stores the position.

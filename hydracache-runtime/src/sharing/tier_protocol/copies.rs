@@ -2,7 +2,7 @@
 
 use std::collections::HashSet;
 
-use super::claims::Task;
+use super::load_locks::Task;
 use super::{SecondTier, second_tier};
 use crate::base::error::CacheResult;
 use crate::base::sync::{Arc, Ordering};

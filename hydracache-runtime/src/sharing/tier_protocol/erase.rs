@@ -2,7 +2,7 @@
 //!
 //! No result depends on it, so it runs in the background, after the tier has accepted the invalidation. A
 //! record is read first, and its markers second. If they differ, that very record is invalid for good, and is
-//! removed by its token. So markers, claims and newer values stay.
+//! removed by its token. So markers, load locks and newer values stay.
 //!
 //! | after an invalidation of | the candidates are |
 //! |---|---|

@@ -83,7 +83,7 @@ fn a_load_removes_the_put_that_it_has_outdated() {
         shared.run(async { permit::put(7).await }).await.unwrap();
         shared.advance(70);
         assert_eq!(shared.run(permit()).await, Ok(1));
-        // The claim of the load is `c:v:..`. It is released in the background, and `drain` does not wait for
+        // The load lock is `c:v:..`. It is released in the background, and `drain` does not wait for
         // that.
         let is_stored = |(name, _): &(String, String)| name.contains(":default:v:");
         if let [url, prefix] = &shared.place[..] {

@@ -69,17 +69,17 @@ async fn slow_rows(ids: &[u64]) -> HashMap<u64, u64> {
 }
 
 #[test]
-fn a_slow_bulk_load_renews_one_claim() {
+fn a_slow_bulk_load_renews_one_load_lock() {
     on_both(async |shared| {
         shared.set(0);
         let (ids, writes) = ((0..200).collect::<Vec<_>>(), || shared.control.writes.load(SeqCst));
         let process = shared.process_with(HydraCache::local());
         let slow = async {
             until(async || shared.loads() > 0).await;
-            let claimed = writes();
+            let locked = writes();
             // The duration of the load.
             tokio::time::sleep(Duration::from_millis(1_500)).await;
-            assert!((1..20).contains(&(writes() - claimed)), "{} writes", writes() - claimed);
+            assert!((1..20).contains(&(writes() - locked)), "{} writes", writes() - locked);
             shared.set(1);
         };
         assert_eq!(tokio::join!(on(&process, slow_rows(&ids)), slow).0.len(), 200);

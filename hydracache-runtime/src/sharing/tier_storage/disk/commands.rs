@@ -125,10 +125,10 @@ impl DiskTier {
     }
 }
 
-/// The function of a file that begins like this. `None` for claims and other records of the tier itself.
+/// The function of a file that begins like this. `None` for load locks and other records of the tier itself.
 fn function_of(beginning: &[u8]) -> Option<String> {
     let (name, record) = ValueFile::name_in(beginning)?;
-    if Record::is_claim(record) { None } else { Names::function_of_value(name) }
+    if Record::is_lock(record) { None } else { Names::function_of_value(name) }
 }
 
 /// The room of all values, and that of each function.

@@ -225,7 +225,7 @@ impl Folder {
         let files = self.files_in_place().await?;
         if let Some(limit) = new.as_ref().and_then(|(record, _)| files.values.exceeded_by(name, record)) {
             self.problems.add(&finding!("a value is too large to be stored", fix = "raise {limit}"));
-            // The expected record is removed all the same. Others would wait for a claim that stayed.
+            // The expected record is removed all the same. Others would wait for a load lock that stayed.
             return files.values.replace(name, expected, None).await.map(|_| false);
         }
         let writes = new.is_some();

@@ -285,7 +285,7 @@ impl Tier for DiskTier {
     async fn sync(&self) -> CacheResult<()> {
         let folder = Arc::clone(self.folder()?);
         let sync = move || folder.problems.reported(folder.sync());
-        // The thread that asks also renews claims, so it must not wait for a slow disk.
+        // The thread that asks also renews load locks, so it must not wait for a slow disk.
         match tokio::runtime::Handle::try_current() {
             Ok(runtime) => runtime.spawn_blocking(sync).await.unwrap_or_else(|error| {
                 Err(Error::caused_by("the disk tier could not sync its markers", error))

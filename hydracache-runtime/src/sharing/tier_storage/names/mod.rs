@@ -7,8 +7,8 @@
 //! |---|---|
 //! | `cache:v:<type>:<key>` | a value. The type is a hash of its type, its codec and the version of its function, so that the versions of a rolling deployment do not replace each other's values. For a function without a version, it includes the build |
 //! | `cache:p:<name>` | a checkpoint: up to where the outbox of a database has been applied to the tier |
-//! | `cache:c:<name of a value or checkpoint>` | the claim of the process that renews it |
-//! | `cache:c:h:<number>` | the claim that stands for all keys of the bulk loads of one process |
+//! | `cache:c:<name of a value or checkpoint>` | the load lock of the process that renews it |
+//! | `cache:c:h:<number>` | the load lock that stands for all keys of the bulk loads of one process |
 //! | `cache:k:<key>` | the marker of a key, without the version of its function and its time zones: an invalidation concerns all of them. A key with type arguments has a second one without their modules |
 //! | `cache:n:<segment>` | the marker of all keys that begin with this segment |
 //! | `cache:t:<tag>` | the marker of a tag |
@@ -124,12 +124,12 @@ impl Names {
         self.name('p', &format!("{:032x}", xxh3_128(name.as_bytes())))
     }
 
-    /// The name of the claim on a record that stays in use while one process renews it.
-    pub(crate) fn claim_beside(&self, record: &str) -> String {
+    /// The name of the load lock on a record that stays in use while one process renews it.
+    pub(crate) fn lock_beside(&self, record: &str) -> String {
         self.name('c', record.trim_prefix(&self.prefix))
     }
 
-    /// The name of the claim that a process renews for all keys of its bulk loads.
+    /// The name of the load lock that a process renews for all keys of its bulk loads.
     pub(crate) fn heartbeat(&self, id: u64) -> String {
         self.name('c', &format!("h:{id:016x}"))
     }
@@ -246,7 +246,7 @@ impl Names {
         self.tag_of(marker).is_some_and(|tag| Reserved::Start.matches(tag))
     }
 
-    /// Of the markers that a load has `read` under these `names`, those that its claim has.
+    /// Of the markers that a load has `read` under these `names`, those that its load lock has.
     ///
     /// A start counts only once its marker has changed, because 0.2.0 computes its locks in this way.
     /// Otherwise each process of a rolling deploy would take over the loads of the other release. On the

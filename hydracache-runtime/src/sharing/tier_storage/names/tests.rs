@@ -69,7 +69,7 @@ fn a_changed_marker_invalidates_what_changed_it() {
 
 /// A process of 0.2.0 must compute the same load lock.
 #[test]
-fn a_claim_has_a_start_only_after_its_invalidation() {
+fn a_lock_has_a_start_only_after_its_invalidation() {
     let names = Names::new("cache");
     let of_entry = names.of_entry("key", ["desk:1"].into_iter());
     assert_eq!(

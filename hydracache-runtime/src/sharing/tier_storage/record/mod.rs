@@ -1,4 +1,4 @@
-//! The bytes under the name of a value: the value with its markers, or the claim of a process that is loading
+//! The bytes under the name of a value: the value with its markers, or the load lock of a process that is loading
 //! it.
 //!
 //! Both begin with a [`Token`], a letter and a random number. It names this record among all that the name
@@ -22,10 +22,10 @@ use crate::lease::Marker;
 /// The length of a token.
 const TOKEN: usize = 17;
 
-const CLAIM: u8 = b'L';
+const LOCK: u8 = b'L';
 const CHECKPOINT: u8 = b'P';
-/// A claim that is not renewed itself, see [`Claim::heartbeat`].
-const CLAIM_WITH_HEARTBEAT: u8 = b'H';
+/// A load lock that is not renewed itself, see [`LoadLock::heartbeat`].
+const LOCK_WITH_HEARTBEAT: u8 = b'H';
 
 // Format 4.
 const ENTRY: u8 = b'E';
@@ -71,7 +71,7 @@ impl Token {
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum Record {
     Value(Value),
-    Claim(Claim),
+    Lock(LoadLock),
 }
 
 /// A value and the markers that it depends on, with their names.
@@ -101,18 +101,18 @@ pub(crate) struct History {
 
 /// Says that a process is loading the value.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Claim {
+pub(crate) struct LoadLock {
     /// A hash of the markers before the load. If they have changed since, nobody needs to wait for this load.
     digest: u64,
-    /// Names the one claim that its holder renews for all keys of its bulk loads.
+    /// Names the one load lock that its holder renews for all keys of its bulk loads.
     pub(crate) heartbeat: Option<u64>,
 }
 
 impl Record {
-    /// Whether a record that begins like this is a claim.
+    /// Whether a record that begins like this is a load lock.
     #[cfg(feature = "disk")]
-    pub(crate) fn is_claim(beginning: &[u8]) -> bool {
-        matches!(beginning, [CLAIM | CLAIM_WITH_HEARTBEAT, ..])
+    pub(crate) fn is_lock(beginning: &[u8]) -> bool {
+        matches!(beginning, [LOCK | LOCK_WITH_HEARTBEAT, ..])
     }
 
     /// The first markers of a value, as far as its `beginning` has them. Any other record has none.
@@ -133,10 +133,10 @@ impl Record {
         let letter = *stored.first()?;
         let rest = &mut stored.slice(TOKEN.min(stored.len())..);
         let history = match letter {
-            CLAIM | CLAIM_WITH_HEARTBEAT => {
+            LOCK | LOCK_WITH_HEARTBEAT => {
                 let digest = take_word(rest)?;
-                let heartbeat = if letter == CLAIM { None } else { Some(take_word(rest)?) };
-                return if rest.is_empty() { Some(Self::Claim(Claim { digest, heartbeat })) } else { None };
+                let heartbeat = if letter == LOCK { None } else { Some(take_word(rest)?) };
+                return if rest.is_empty() { Some(Self::Lock(LoadLock { digest, heartbeat })) } else { None };
             }
             ENTRY | ENTRY_COMPRESSED => Some(History::take(rest)?),
             VALUE_1 | VALUE_2 | VALUE_3 | COMPRESSED_1 | COMPRESSED_2 | COMPRESSED_3 => None,
@@ -248,8 +248,8 @@ fn begin(letter: u8, capacity: usize) -> Vec<u8> {
     out
 }
 
-impl Claim {
-    /// The claim of a load that begins with these markers.
+impl LoadLock {
+    /// The lock of a load that begins with these markers.
     pub(crate) fn new(markers: &[Option<Marker>]) -> Self {
         let mut hash = Xxh3::new();
         markers.iter().flatten().for_each(|marker| hash.update(marker.as_bytes()));
@@ -261,9 +261,9 @@ impl Claim {
         self.digest == Self::new(markers).digest
     }
 
-    /// A new record of the claim.
+    /// A new record of the load lock.
     pub(crate) fn write(self) -> Bytes {
-        let mut out = begin(if self.heartbeat.is_some() { CLAIM_WITH_HEARTBEAT } else { CLAIM }, 16);
+        let mut out = begin(if self.heartbeat.is_some() { LOCK_WITH_HEARTBEAT } else { LOCK }, 16);
         put_words(&mut out, &[self.digest]);
         put_words(&mut out, self.heartbeat.as_slice());
         out.into()

@@ -20,10 +20,10 @@ const NEVER: usize = usize::MAX;
 
 #[test]
 fn records_are_read_as_they_were_written() {
-    let (value, claim) = (value(), Claim::new(&[Some(Marker::random())]));
+    let (value, lock) = (value(), LoadLock::new(&[Some(Marker::random())]));
     assert_eq!(Record::read(&value.write(NEVER)), Some(Record::Value(value)));
-    for claim in [claim, Claim { heartbeat: Some(7), ..claim }] {
-        assert_eq!(Record::read(&claim.write()), Some(Record::Claim(claim)));
+    for lock in [lock, LoadLock { heartbeat: Some(7), ..lock }] {
+        assert_eq!(Record::read(&lock.write()), Some(Record::Lock(lock)));
     }
 }
 
@@ -110,7 +110,7 @@ fn cut_and_foreign_bytes_are_no_record_and_never_panic() {
     for length in 0..header {
         assert_eq!(Record::read(&written.slice(..length)), None, "cut to {length} bytes");
     }
-    for foreign in ["", "V", "L", "another program's value", "L and some more text, too long for a claim"] {
+    for foreign in ["", "V", "L", "another program's value", "L and some more text, too long for a lock"] {
         assert_eq!(Record::read(&Bytes::from_static(foreign.as_bytes())), None, "{foreign}");
     }
 }

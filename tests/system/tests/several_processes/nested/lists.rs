@@ -114,7 +114,7 @@ async fn check_one([here, there]: [&Runtime; 2], rows: Rows, is_bulk: bool, has_
     };
 
     // The list finds five rows in the tier and loads five. The others are hits: on a busy machine, 1,000
-    // round trips would outlast its claim in the tier.
+    // round trips would outlast its load lock.
     for (process, rows) in [(here, (rows.0, rows.1 - 10)), (there, (rows.1 - 10, rows.1 - 5))] {
         process.scope(read(rows, true, has_value_tags)).await;
         drain(process).await;

@@ -1,10 +1,10 @@
-//! Claims: one process does a piece of work for all, and the others wait while that process lives.
+//! Load locks: one process does a piece of work for all, and the others wait while that process lives.
 //!
-//! The holder renews the time to live of its claim. So the time that is left shows when it last did, without
-//! a clock that processes share. A claim outlives a pause of its holder, unless somebody has taken it over.
+//! The holder renews the time to live of its lock. So the time that is left shows when it last did, without
+//! a clock that processes share. A lock outlives a pause of its holder, unless somebody has taken it over.
 //!
-//! The claims of a bulk load are not renewed, because they may be thousands. They name a *heartbeat* instead:
-//! one claim that their process renews for all of them.
+//! The locks of a bulk load are not renewed, because they may be thousands. They name a *heartbeat* instead:
+//! one lock that their process renews for all of them.
 
 use std::sync::Weak;
 use std::time::Duration;
@@ -18,24 +18,24 @@ use crate::base::sync::Arc;
 use crate::base::time::clock::Tick;
 use crate::base::time::sleep::system_sleep;
 use crate::lease::random_number;
-use crate::sharing::tier_storage::{Claim, Record, Token};
+use crate::sharing::tier_storage::{LoadLock, Record, Token};
 
-/// The time to live of a claim.
-const CLAIM_TTL: Duration = Duration::from_secs(10);
+/// The time to live of a lock.
+const LOCK_TTL: Duration = Duration::from_secs(10);
 
-/// The time to live of a claim with a heartbeat. Other processes wait no longer than this for its load.
-const LONG_CLAIM_TTL: Duration = Duration::from_mins(30);
+/// The time to live of a lock with a heartbeat. Other processes wait no longer than this for its load.
+const LONG_LOCK_TTL: Duration = Duration::from_mins(30);
 
 const RENEW_EVERY: Duration = Duration::from_millis(250);
 
-/// A claim that was not renewed for this long can be taken over.
+/// A lock that was not renewed for this long can be taken over.
 const DEAD_AFTER: Duration = Duration::from_secs(1);
 
-/// How often a process tries to claim. Usually the second attempt finds the claim of the process that was
+/// How often a process tries to lock. Usually the second attempt finds the lock of the process that was
 /// faster. But the name can also hold something that the tier never replaces.
-pub(super) const CLAIM_ATTEMPTS: u32 = 4;
+pub(super) const LOCK_ATTEMPTS: u32 = 4;
 
-/// A process waits for at most this many claims. Otherwise the loads of a source that always fails would run
+/// A process waits for at most this many locks. Otherwise the loads of a source that always fails would run
 /// one after the other.
 const MAX_WAITS: usize = 2;
 
@@ -45,7 +45,7 @@ const LONGEST_PAUSE: Duration = Duration::from_millis(20);
 /// In a long wait, a pause may also be this fraction of the time so far.
 const PAUSES_PER_WAIT: u32 = 32;
 
-/// Whether a claim with this time to live was written a moment ago.
+/// Whether a lock with this time to live was written a moment ago.
 fn is_recent(remaining: Duration, ttl: Duration) -> bool {
     remaining.saturating_add(DEAD_AFTER) > ttl
 }
@@ -60,25 +60,25 @@ impl Drop for Task {
     }
 }
 
-/// Keeps claims alive until it is dropped.
+/// Keeps locks alive until it is dropped.
 #[derive(Debug)]
 pub(super) struct Renewal {
-    /// Set if the claims name a heartbeat.
+    /// Set if the locks name a heartbeat.
     heartbeat: Option<u64>,
     _task: Task,
 }
 
-/// A claim of this process. Dropping it gives it back.
+/// A lock of this process. Dropping it gives it back.
 #[derive(Debug)]
-pub(super) struct HeldClaim {
+pub(super) struct HeldLock {
     tier: Arc<SecondTier>,
     name: String,
-    /// `None` after another record has replaced the claim.
+    /// `None` after another record has replaced the lock.
     token: Option<Token>,
     renewal: Option<Arc<Renewal>>,
 }
 
-impl HeldClaim {
+impl HeldLock {
     pub(super) fn token(&self) -> Option<&Token> {
         self.token.as_ref()
     }
@@ -89,32 +89,32 @@ impl HeldClaim {
     }
 }
 
-impl Drop for HeldClaim {
+impl Drop for HeldLock {
     fn drop(&mut self) {
         self.renewal = None;
         let Some(token) = self.token.take() else { return };
         let tier = Arc::clone(&self.tier);
         let name = std::mem::take(&mut self.name);
-        // The token makes sure that only this claim is removed, not a record that has replaced it meanwhile.
-        // If the call fails, the claim expires by itself.
+        // The token makes sure that only this lock is removed, not a record that has replaced it meanwhile.
+        // If the call fails, the lock expires by itself.
         self.tier.dispatch(async move { drop(tier.replace(&name, &token, None).await) });
     }
 }
 
-/// The wait of one caller for claims of other processes.
+/// The wait of one caller for locks of other processes.
 pub(super) struct Wait<'a> {
     /// Returns how long the wait may take. Only the first pause calls this.
     timeout: &'a (dyn Fn() -> Duration + Sync),
     /// When the wait began, and its limit.
     begun: Option<(Tick, Duration)>,
     pause: Duration,
-    /// The different claims that the caller has met, see [`MAX_WAITS`].
-    claims: Vec<Token>,
+    /// The different locks that the caller has met, see [`MAX_WAITS`].
+    locks: Vec<Token>,
 }
 
 impl<'a> Wait<'a> {
     pub(super) fn new(timeout: &'a (dyn Fn() -> Duration + Sync)) -> Self {
-        Self { timeout, begun: None, pause: FIRST_PAUSE, claims: Vec::new() }
+        Self { timeout, begun: None, pause: FIRST_PAUSE, locks: Vec::new() }
     }
 
     /// How long the caller has waited.
@@ -122,14 +122,14 @@ impl<'a> Wait<'a> {
         self.begun.map_or(Duration::ZERO, |(since, _)| Tick::of(&tier.clock).since(since))
     }
 
-    /// Pauses before the next look at a claim. Returns `false` at once if the caller has waited enough.
-    pub(super) async fn pause(&mut self, tier: &SecondTier, claim: &Token) -> bool {
+    /// Pauses before the next look at a lock. Returns `false` at once if the caller has waited enough.
+    pub(super) async fn pause(&mut self, tier: &SecondTier, lock: &Token) -> bool {
         let waited = self.so_far(tier);
         let (_, limit) = *self.begun.get_or_insert_with(|| (Tick::of(&tier.clock), (self.timeout)()));
-        if !self.claims.contains(claim) {
-            self.claims.push(claim.clone());
+        if !self.locks.contains(lock) {
+            self.locks.push(lock.clone());
         }
-        if waited >= limit || self.claims.len() > MAX_WAITS {
+        if waited >= limit || self.locks.len() > MAX_WAITS {
             return false;
         }
         system_sleep(self.pause).await;
@@ -141,22 +141,22 @@ impl<'a> Wait<'a> {
 }
 
 impl SecondTier {
-    /// Puts a claim in the place of a record. `None` if another process has replaced that one first.
+    /// Puts a lock in the place of a record. `None` if another process has replaced that one first.
     ///
-    /// If the load serves no other key (`is_alone`), the claim gets a task that renews it. Otherwise it names
+    /// If the load serves no other key (`is_alone`), the lock gets a task that renews it. Otherwise it names
     /// the heartbeat of this process.
-    pub(super) async fn claim(
+    pub(super) async fn lock(
         self: &Arc<Self>,
         (name, replaces): (&str, &Token),
-        mut claim: Claim,
+        mut lock: LoadLock,
         is_alone: bool,
-    ) -> CacheResult<Option<HeldClaim>> {
+    ) -> CacheResult<Option<HeldLock>> {
         let heartbeat = if is_alone { None } else { Some(self.heartbeat()) };
-        claim.heartbeat = heartbeat.as_ref().and_then(|renewal| renewal.heartbeat);
-        let record = claim.write();
-        let ttl = if is_alone { CLAIM_TTL } else { LONG_CLAIM_TTL };
-        let is_claimed = self.replace(name, replaces, Some((record.clone(), ttl))).await?;
-        if !is_claimed {
+        lock.heartbeat = heartbeat.as_ref().and_then(|renewal| renewal.heartbeat);
+        let record = lock.write();
+        let ttl = if is_alone { LOCK_TTL } else { LONG_LOCK_TTL };
+        let is_locked = self.replace(name, replaces, Some((record.clone(), ttl))).await?;
+        if !is_locked {
             return Ok(None);
         }
         let token = Some(Token::of(&record));
@@ -164,23 +164,23 @@ impl SecondTier {
             Some(heartbeat) => heartbeat,
             None => self.renew_with(None, Arc::clone(self).renew(name.to_owned(), record)),
         };
-        Ok(Some(HeldClaim { tier: Arc::clone(self), name: name.to_owned(), token, renewal: Some(renewal) }))
+        Ok(Some(HeldLock { tier: Arc::clone(self), name: name.to_owned(), token, renewal: Some(renewal) }))
     }
 
-    /// Whether the holder of a claim with this remaining time to live still runs.
-    pub(super) async fn is_alive(&self, claim: Claim, remaining: Duration) -> bool {
-        let Some(heartbeat) = claim.heartbeat else { return is_recent(remaining, CLAIM_TTL) };
-        // The heartbeat is first written after a pause, so a young claim counts without it.
-        if is_recent(remaining, LONG_CLAIM_TTL) {
+    /// Whether the holder of a lock with this remaining time to live still runs.
+    pub(super) async fn is_alive(&self, lock: LoadLock, remaining: Duration) -> bool {
+        let Some(heartbeat) = lock.heartbeat else { return is_recent(remaining, LOCK_TTL) };
+        // The heartbeat is first written after a pause, so a young lock counts without it.
+        if is_recent(remaining, LONG_LOCK_TTL) {
             return true;
         }
         let read = self.call(self.config.tier.read(Some(&self.names.heartbeat(heartbeat)), &[])).await;
         let Ok(read) = read else { return false };
-        read.value.is_some_and(|(_, remaining)| is_recent(remaining, CLAIM_TTL))
+        read.value.is_some_and(|(_, remaining)| is_recent(remaining, LOCK_TTL))
     }
 
     /// The heartbeat of this process, which starts now unless it is running. The tier holds it weakly, so it
-    /// stops with the last claim that names it.
+    /// stops with the last lock that names it.
     fn heartbeat(self: &Arc<Self>) -> Arc<Renewal> {
         let mut current = self.heartbeat.lock();
         if let Some(running) = Weak::upgrade(&current) {
@@ -203,10 +203,10 @@ impl SecondTier {
 
     /// Writes the heartbeat again and again. The pause comes first, so that a quick load costs no write.
     async fn beat(self: Arc<Self>, name: String) {
-        let record = Claim::new(&[]).write();
+        let record = LoadLock::new(&[]).write();
         loop {
             system_sleep(RENEW_EVERY).await;
-            let new = || Some((record.clone(), CLAIM_TTL));
+            let new = || Some((record.clone(), LOCK_TTL));
             if let Ok(false) = self.replace(&name, &Token::of(&record), new()).await {
                 // Nobody else writes this name. So this is the first beat, or the tier has lost the record.
                 let _ = self.replace(&name, &Token::ABSENT, new()).await;
@@ -214,13 +214,13 @@ impl SecondTier {
         }
     }
 
-    /// Renews the time to live of a claim until the claim is gone. After an error of the tier it may still be
+    /// Renews the time to live of a lock until the lock is gone. After an error of the tier it may still be
     /// there, so the next round tries again.
     async fn renew(self: Arc<Self>, name: String, record: Bytes) {
         let token = Token::of(&record);
         loop {
             system_sleep(RENEW_EVERY).await;
-            if let Ok(false) = self.replace(&name, &token, Some((record.clone(), CLAIM_TTL))).await {
+            if let Ok(false) = self.replace(&name, &token, Some((record.clone(), LOCK_TTL))).await {
                 return;
             }
         }
@@ -228,29 +228,29 @@ impl SecondTier {
 
     /// Waits for the right to renew a record that stays in use meanwhile. Read the record again afterwards:
     /// the last holder may have done the work. `None` if the caller must go on without the right.
-    pub(super) async fn claim_beside(
+    pub(super) async fn lock_beside(
         self: &Arc<Self>,
         record: &str,
         wait: &mut Wait<'_>,
         is_alone: bool,
-    ) -> Option<HeldClaim> {
-        let name = self.names.claim_beside(record);
+    ) -> Option<HeldLock> {
+        let name = self.names.lock_beside(record);
         let mut attempts = 0;
-        while attempts < CLAIM_ATTEMPTS {
+        while attempts < LOCK_ATTEMPTS {
             let present = self.call(self.config.tier.read(Some(&name), &[])).await.ok()?.value;
             let token = Token::of_present(present.as_ref());
             if let Some((stored, remaining)) = present
-                && let Some(Record::Claim(claim)) = Record::read(&stored)
-                && self.is_alive(claim, remaining).await
+                && let Some(Record::Lock(lock)) = Record::read(&stored)
+                && self.is_alive(lock, remaining).await
             {
-                // A living process has the claim. `wait` limits these rounds, so they are no attempts.
+                // A living process has the lock. `wait` limits these rounds, so they are no attempts.
                 let has_paused = wait.pause(self, &token).await;
                 if !has_paused {
                     return None;
                 }
                 continue;
             }
-            match self.claim((&name, &token), Claim::new(&[]), is_alone).await.ok()? {
+            match self.lock((&name, &token), LoadLock::new(&[]), is_alone).await.ok()? {
                 Some(held) => return Some(held),
                 // Another process was faster.
                 None => attempts += 1,
