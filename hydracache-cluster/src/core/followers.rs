@@ -28,7 +28,14 @@ struct Question {
 impl Followers {
     /// A client asks for the log after `applied`. It knows the members of `epoch`, and the registry of
     /// `registry_epoch`.
-    pub(super) fn ask(&mut self, process: ProcessId, applied: u64, epoch: u64, registry_epoch: u64, now: Duration) {
+    pub(super) fn ask(
+        &mut self,
+        process: ProcessId,
+        applied: u64,
+        epoch: u64,
+        registry_epoch: u64,
+        now: Duration,
+    ) {
         self.0.insert(process, Question { applied, epoch, registry_epoch, asked_at: now });
     }
 

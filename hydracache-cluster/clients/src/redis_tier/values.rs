@@ -1,7 +1,7 @@
 //! Replaces values: in one step with a script, or in two on a server without scripts.
 //!
-//! Two steps never make an old value valid, because that depends on its markers. They can only lose a load lock
-//! or a value.
+//! Two steps never make an old value valid, because that depends on its markers. They can only lose a load
+//! lock or a value.
 
 use std::sync::atomic::Ordering;
 use std::time::Duration;

@@ -47,7 +47,7 @@ impl Drop for TierPause {
 /// `None` without a second tier.
 pub(crate) fn checkpoint(engine: &Arc<Engine>, name: &str) -> Option<Checkpoint> {
     let tier = Arc::clone(second_tier(engine)?);
-    Some(Checkpoint { engine: Arc::clone(engine), name: tier.names.checkpoint(name), tier })
+    Some(Checkpoint { engine: Arc::clone(engine), name: tier.client.names.checkpoint(name), tier })
 }
 
 impl Checkpoint {
@@ -72,13 +72,13 @@ impl Checkpoint {
     ///
     /// If the tier does not answer.
     pub async fn take_turn(&self) -> CacheResult<Turn> {
-        let lock = self.tier.lock_beside(&self.name, &mut Wait::new(&|| TURN_TIMEOUT), true).await;
+        let lock = self.tier.load_locks.take_beside(&self.name, &mut Wait::new(&|| TURN_TIMEOUT), true).await;
         self.read(lock).await
     }
 
-    /// Reads the checkpoint. The turn keeps `load lock`, and the token of the record that `finish` may replace.
+    /// Reads the checkpoint. The turn keeps `lock`, and the token of the record that `finish` may replace.
     async fn read(&self, lock: Option<HeldLock>) -> CacheResult<Turn> {
-        let present = self.tier.call(self.tier.config.tier.read(Some(&self.name), &[])).await?.value;
+        let present = self.tier.client.read_record(&self.name).await?;
         let position = present.as_ref().and_then(|(stored, _)| read_checkpoint(stored)).map(str::to_owned);
         Ok(Turn { position, token: Token::of_present(present.as_ref()), _lock: lock })
     }
@@ -93,8 +93,8 @@ impl Checkpoint {
             sent.await?;
         }
         if let Some(position) = position {
-            let new = Some((write_checkpoint(position), self.tier.config.marker_ttl()));
-            drop(self.tier.replace(&self.name, &turn.token, new).await);
+            let new = Some((write_checkpoint(position), self.tier.client.config.marker_ttl()));
+            drop(self.tier.client.replace(&self.name, &turn.token, new).await);
         }
         Ok(())
     }

@@ -27,7 +27,7 @@ pub(crate) async fn catch_up(engine: &Engine, fallback: Fallback) -> bool {
         Fallback::GiveUp => tier.read_for_catch_up().await,
     };
     let may_miss_changes = match &read {
-        Ok(read) => tier.near.has_lease_besides(read.lease.as_ref()),
+        Ok(read) => tier.client.near.has_lease_besides(read.lease.as_ref()),
         Err(_) if fallback == Fallback::GiveUp => return false,
         Err(_) => true,
     };
@@ -47,7 +47,7 @@ fn exact_copies(entry: &Entry) -> impl Iterator<Item = &Arc<Near>> {
 
 impl SecondTier {
     pub(super) async fn read_for_catch_up(&self) -> CacheResult<TierRead> {
-        self.call(self.config.tier.read(None, &[self.names.all()])).await
+        self.client.call(self.client.config.tier.read(None, &[self.client.names.all()])).await
     }
 
     /// Lets a copy whose lease ends before `needed_until` be used again, if none of its markers has changed.
@@ -61,9 +61,9 @@ impl SecondTier {
             return;
         }
         let Ok(mut names) = self.inner_names(entry) else { return };
-        names.extend(self.names.of_entry(key, entry.tags.names()));
+        names.extend(self.client.names.of_entry(key, entry.tags.names()));
         let names: Vec<String> = names.into_iter().collect();
-        let Ok(read) = self.read(None, &names).await else { return };
+        let Ok(read) = self.client.read(None, &names).await else { return };
         let current: HashSet<_> = SeenMarkers::of_read(&names, &read.markers).all().iter().copied().collect();
         let seen = exact_copies(entry).filter_map(|near| near.markers.get()).flat_map(SeenMarkers::all);
         let is_unchanged = seen.copied().collect::<HashSet<_>>() == current;
@@ -71,7 +71,7 @@ impl SecondTier {
             return;
         }
         for near in entry.copies() {
-            near.confirm(since.at.plus(nanos(self.config.near_lease)), since.stamp);
+            near.confirm(since.at.plus(nanos(self.client.config.near_lease)), since.stamp);
             if let Some(lease) = &read.lease {
                 near.begin_lease(lease.end());
             }
@@ -89,14 +89,14 @@ impl SecondTier {
         let engine = Arc::downgrade(engine);
         let confirm = async move {
             loop {
-                system_sleep(tier.config.near_lease / 4).await;
+                system_sleep(tier.client.config.near_lease / 4).await;
                 let Some(engine) = engine.upgrade() else { return };
                 let Some(entry) = engine.peek_valid(key.as_ref()) else { return };
                 // The copy must last beyond the next round, so this looks ahead for two pauses.
-                let needed_until = engine.now().plus(nanos(tier.config.near_lease / 2));
+                let needed_until = engine.now().plus(nanos(tier.client.config.near_lease / 2));
                 tier.confirm(&engine, key.as_str(), &entry, needed_until).await;
             }
         };
-        Task(self.worker().spawn(confirm).abort_handle())
+        Task(self.client.worker().spawn(confirm).abort_handle())
     }
 }

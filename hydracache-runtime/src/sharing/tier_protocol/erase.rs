@@ -20,7 +20,9 @@ use std::time::Duration;
 
 use futures_util::future::try_join_all;
 
-use super::SecondTier;
+use super::client::TierClient;
+use super::types::TypeList;
+use super::value_names::ValueNames;
 use crate::base::error::{CacheResult, Error};
 use crate::base::fault_injection::{PlantedBug, planted};
 use crate::base::secrets::masked;
@@ -46,17 +48,14 @@ const REST_PER_SCAN: u32 = 4;
 const TIMEOUT: Duration = Duration::from_secs(5);
 
 /// What waits to be erased. A long scan does not delay keys.
-pub(super) struct Erasures {
+pub(in crate::sharing) struct Erasures {
+    client: Arc<TierClient>,
+    types: Arc<TypeList>,
+    value_names: Arc<ValueNames>,
     keys: Lane,
     /// By the changed markers of functions or of the cache.
     scans: Lane,
     warning: Once,
-}
-
-impl Default for Erasures {
-    fn default() -> Self {
-        Self { keys: Lane::default(), scans: Lane::default(), warning: Once::new() }
-    }
 }
 
 /// Work of which one batch runs at a time, while the next one grows.
@@ -85,20 +84,31 @@ pub(in crate::sharing) struct Erasable {
     groups: Vec<String>,
 }
 
-impl SecondTier {
+impl Erasures {
+    pub(super) fn new(client: Arc<TierClient>, types: Arc<TypeList>, value_names: Arc<ValueNames>) -> Self {
+        Self {
+            client,
+            types,
+            value_names,
+            keys: Lane::default(),
+            scans: Lane::default(),
+            warning: Once::new(),
+        }
+    }
+
     /// Nothing, if the tier cannot find its values.
     pub(in crate::sharing) fn erasable(&self, write: &CacheInvalidation) -> Erasable {
         let mut erasable = Erasable::default();
-        if self.config.tier.stored_values().is_none() {
+        if self.client.config.tier.stored_values().is_none() {
             return erasable;
         }
         for one in write.each() {
             match one {
-                CacheInvalidation::Key(key) if self.names.may_have_value(key) => {
+                CacheInvalidation::Key(key) if self.client.names.may_have_value(key) => {
                     erasable.keys.push(key.clone());
                 }
                 CacheInvalidation::Prefix(_) | CacheInvalidation::Flush => {
-                    erasable.groups.extend(self.names.of_invalidation(one));
+                    erasable.groups.extend(self.client.names.of_invalidation(one));
                 }
                 _ => {}
             }
@@ -108,52 +118,47 @@ impl SecondTier {
 
     /// Erases the values of namespaces that were cleared, see [`erase_later`](Self::erase_later).
     pub(in crate::sharing) fn erase_cleared(self: &Arc<Self>, cleared: &[CacheInvalidation]) {
-        if self.config.tier.stored_values().is_none() {
+        if self.client.config.tier.stored_values().is_none() {
             return;
         }
         let namespaces = cleared.iter().filter(|one| matches!(one, CacheInvalidation::Namespace(_)));
-        let groups = namespaces.flat_map(|namespace| self.names.of_invalidation(namespace)).collect();
+        let groups = namespaces.flat_map(|namespace| self.client.names.of_invalidation(namespace)).collect();
         self.erase_later(Erasable { keys: Vec::new(), groups });
     }
 
     /// Erases in the background. Call it after the invalidation was queued, and before its caller can
     /// `drain`.
     pub(in crate::sharing) fn erase_later(self: &Arc<Self>, Erasable { keys, groups }: Erasable) {
-        if self.erasures.keys.add(keys.into_iter()) {
-            let tier = Arc::clone(self);
-            self.in_background(async move {
-                let _turn = tier.erasures.keys.turn.lock().await;
-                let keys = tier.take_batch(&tier.erasures.keys).await;
-                if let Err(error) = tier.erase_keys(&keys).await {
+        if self.keys.add(keys.into_iter()) {
+            let erasures = Arc::clone(self);
+            self.client.erase_in_background(async move {
+                let _turn = erasures.keys.turn.lock().await;
+                let keys = erasures.take_batch(&erasures.keys).await;
+                if let Err(error) = erasures.erase_keys(&keys).await {
                     tracing::debug!(error = %masked(&error), "invalidated values stay in the second tier");
                 }
             });
         }
-        if self.erasures.scans.add(groups.into_iter()) {
-            self.in_background(Arc::clone(self).scan_in_turn());
+        if self.scans.add(groups.into_iter()) {
+            self.client.erase_in_background(Arc::clone(self).scan_in_turn());
         }
-    }
-
-    fn in_background(&self, erasure: impl Future<Output = ()> + Send + 'static) {
-        drop(self.worker().spawn(self.unsent.count_erasure(erasure)));
     }
 
     /// Takes what waits, and returns it when the tier has accepted all its invalidations.
     async fn take_batch(&self, lane: &Lane) -> BTreeSet<String> {
         let batch = mem::take(&mut *lane.waiting.lock());
-        if let Some(queue) = self.unsent.invalidations.get() {
-            queue.wait_until_published().await;
-        }
+        self.client.wait_for_invalidations().await;
         batch
     }
 
     async fn erase_keys(&self, keys: &BTreeSet<String>) -> CacheResult<()> {
         // The list is read for each batch, because another process may just have added a type or a build.
-        let listed = in_time(self.config.tier.read(Some(&self.names.types()), &[])).await?.value;
-        let types = self.with_own_types(listed.map_or_default(|(stored, _)| Types::read(&stored)));
+        let listed =
+            in_time(self.client.config.tier.read(Some(&self.client.names.types()), &[])).await?.value;
+        let types = self.types.with_own_types(listed.map_or_default(|(stored, _)| Types::read(&stored)));
         let mut names = Vec::new();
         for key in keys {
-            names.append(&mut self.names_in_all_builds(&types, key));
+            names.append(&mut self.value_names.in_all_builds(&types, key));
             if names.len() >= AT_ONCE {
                 self.erase_invalid(&mem::take(&mut names), Names::FIRST_MARKERS).await?;
             }
@@ -162,18 +167,18 @@ impl SecondTier {
     }
 
     async fn scan_in_turn(self: Arc<Self>) {
-        let mut not_before = self.erasures.scans.turn.lock().await;
+        let mut not_before = self.scans.turn.lock().await;
         if let Some(not_before) = *not_before {
-            system_sleep(not_before.since(Tick::of(&self.clock))).await;
+            system_sleep(not_before.since(self.client.now())).await;
         }
-        let changed = self.take_batch(&self.erasures.scans).await;
-        let began = Tick::of(&self.clock);
+        let changed = self.take_batch(&self.scans).await;
+        let began = self.client.now();
         match self.scan(&changed).await {
             Ok(()) => {
-                let now = Tick::of(&self.clock);
+                let now = self.client.now();
                 *not_before = Some(now.plus(now.nanos_since(began) * u64::from(REST_PER_SCAN)));
             }
-            Err(error) => self.erasures.warning.call_once(|| {
+            Err(error) => self.warning.call_once(|| {
                 tracing::warn!(
                     error = %masked(&error),
                     "after a `flush` or a `clear`, the invalidated values stay in the second tier until they expire. \
@@ -185,14 +190,18 @@ impl SecondTier {
 
     /// Erases the values that depend on one of the `changed` markers.
     async fn scan(&self, changed: &BTreeSet<String>) -> CacheResult<()> {
-        let is_flush = changed.contains(&self.names.all());
-        let prefix = self.names.start_of_values();
+        let is_flush = changed.contains(&self.client.names.all());
+        let prefix = self.client.names.start_of_values();
         let mut cursor = 0;
         loop {
             let (mut names, next) = in_time(self.stored_values().scan(&prefix, cursor)).await?;
             names.retain(|name| {
                 is_flush
-                    || self.names.namespace_of_value(name).is_some_and(|marker| changed.contains(&marker))
+                    || self
+                        .client
+                        .names
+                        .namespace_of_value(name)
+                        .is_some_and(|marker| changed.contains(&marker))
             });
             // The marker of each key is left out, or the server would track all of them from now on.
             self.erase_invalid(&names, Names::FIRST_MARKERS - 1).await?;
@@ -213,7 +222,7 @@ impl SecondTier {
                 continue;
             }
             let wanted = Vec::from_iter(wanted);
-            let read = in_time(self.config.tier.read(None, &wanted)).await?;
+            let read = in_time(self.client.config.tier.read(None, &wanted)).await?;
             let current: HashMap<_, _> = wanted.into_iter().zip(read.markers).collect();
             let mut invalid = Vec::new();
             for (name, beginning) in names.iter().zip(&beginnings) {
@@ -225,7 +234,7 @@ impl SecondTier {
             }
             let mut removals = Vec::new();
             for (name, token) in &invalid {
-                removals.push(self.config.tier.replace(name, token.as_bytes(), None));
+                removals.push(self.client.config.tier.replace(name, token.as_bytes(), None));
             }
             in_time(try_join_all(removals)).await?;
         }
@@ -233,7 +242,7 @@ impl SecondTier {
     }
 
     fn stored_values(&self) -> &dyn StoredValues {
-        self.config.tier.stored_values().expect("nothing is erasable without them")
+        self.client.config.tier.stored_values().expect("nothing is erasable without them")
     }
 }
 

@@ -1,4 +1,4 @@
-//! A value in the tier, as one reader sees it: whether it is valid, and how old it is.
+//! A value in the tier, as one reader sees it: how old it is, and which body has made it.
 //!
 //! Whether the value is fresh is not decided here, but by the load policy of the call, as for an entry in
 //! memory.
@@ -6,20 +6,17 @@
 use std::time::Duration;
 
 use bytes::Bytes;
-use foldhash::HashMap;
 
-use super::SecondTier;
-use crate::base::fault_injection::{PlantedBug, planted};
+use super::invalidator::EXPIRED;
 use crate::base::time::clock::{Tick, nanos};
 use crate::dependency::Name;
 use crate::engine::{EntrySpec, Life};
 use crate::entry::Entry;
 use crate::entry::encoding::note;
 use crate::key::Definition;
-use crate::key::tag::{MAX_TAGS, Reserved, counted};
 use crate::lease::{CopyUse, Marker, SeenMarkers};
 use crate::sharing::deadline;
-use crate::sharing::tier_storage::{History, TierRead, Token, Value};
+use crate::sharing::tier_storage::{History, Value};
 
 /// A valid value.
 #[derive(Debug)]
@@ -58,7 +55,7 @@ pub(crate) struct Reader<'a> {
 impl Reader<'_> {
     /// The life of a value that the tier still keeps for `remaining`, as of `read_at`. `None` if the value is
     /// too old.
-    fn life_of(self, value: &Value, remaining: Duration, read_at: Tick) -> Option<Life> {
+    pub(super) fn life_of(self, value: &Value, remaining: Duration, read_at: Tick) -> Option<Life> {
         let Some(history) = &value.history else {
             // An earlier release keeps a value only while it is fresh.
             return Some(Life {
@@ -76,7 +73,7 @@ impl Reader<'_> {
         if read_at >= fresh_until.plus(self.stale_window) {
             return None;
         }
-        let is_manually_expired = history.replaced_body == super::expire::EXPIRED;
+        let is_manually_expired = history.replaced_body == EXPIRED;
         let until_deadline = note::of(&value.payload).and_then(deadline::read);
         let deadline = until_deadline.map_or(Tick::NEVER, |span| loaded_at.plus(nanos(span)));
         Some(Life { loaded_at, fresh_until, deadline, read_at, is_manually_expired })
@@ -123,126 +120,5 @@ impl Outdated {
         self.record != Some(found.record)
             && self.loaded_at <= found.life.loaded_at
             && self.fresh_until < found.life.fresh_until
-    }
-}
-
-impl SecondTier {
-    /// The value that `read` has found, unless it is too old, invalidated, or made by other code.
-    pub(super) async fn valid(
-        &self,
-        value: Value,
-        reader: Reader<'_>,
-        (read, read_at): (&TierRead, Tick),
-        markers: &[String],
-    ) -> Option<FoundInTier> {
-        let (stored, remaining) = read.value.as_ref()?;
-        let life = reader.life_of(&value, *remaining, read_at)?;
-        if !self.is_own(&value, reader.key, reader.namespace) {
-            return None;
-        }
-        self.check(value, (stored, life), markers, read).await
-    }
-
-    /// Checks the markers of a value. `declared` are those that the caller knows, and `read` has their
-    /// current state. `None` if the value is not valid.
-    async fn check(
-        &self,
-        Value { markers, payload, .. }: Value,
-        (stored, life): (&Bytes, Life),
-        declared: &[String],
-        read: &TierRead,
-    ) -> Option<FoundInTier> {
-        let record = Token::of(stored).id();
-        let positions: HashMap<&String, usize> = declared.iter().zip(0..).collect();
-        let in_record: HashMap<&String, Marker> =
-            markers.iter().map(|(name, marker)| (name, *marker)).collect();
-        let current = |name: &String| read.markers.get(*positions.get(name)?).copied().flatten();
-        let mut copy_use = CopyUse::under(read.lease.clone());
-        // The copy keeps the markers as they were just read. Those of the record are equal, but may not tell
-        // their time.
-        let mut seen: Vec<_> =
-            declared.iter().filter_map(|name| Some((name.clone(), current(name)?))).collect();
-        if !planted(PlantedBug::NoMarkerCheck) {
-            for name in declared {
-                let holds = match in_record.get(name) {
-                    Some(marker) => current(name) == Some(*marker),
-                    None => self.names.is_start(name) || self.may_lack(name, current(name), declared),
-                };
-                if !holds {
-                    return None;
-                }
-            }
-            // The record may have more markers: those of tags from its value, and those of inner values. The
-            // caller could not know them, so they take a second read.
-            let (names, expected): (Vec<_>, Vec<_>) =
-                markers.iter().filter(|(name, _)| !positions.contains_key(name)).cloned().unzip();
-            if !names.is_empty() {
-                let added = self.read(None, &names).await.ok()?;
-                let same = added.markers.iter().copied().eq(expected.into_iter().map(Some));
-                if !same {
-                    return None;
-                }
-                copy_use = copy_use.and(added.lease.as_ref());
-                seen.extend(names.into_iter().zip(added.markers.into_iter().flatten()));
-            }
-        }
-        let lacking = self.lacking_starts(&seen, &in_record);
-        if !lacking.is_empty() {
-            let read = self.read_lacking_starts(&lacking).await?;
-            copy_use = copy_use.and(read.lease.as_ref());
-            seen.retain(|(name, _)| !lacking.contains(name));
-            for (name, marker) in lacking.into_iter().zip(read.markers) {
-                seen.push((name, marker?));
-            }
-        }
-        let tags = self.tags_of_copy(&markers);
-        let inner = markers
-            .iter()
-            .filter(|(name, _)| !positions.contains_key(name))
-            .flat_map(|(name, _)| self.names_of(name))
-            .collect();
-        Some(FoundInTier { payload, life, copy_use, tags, inner, record, markers: seen })
-    }
-
-    /// The markers of the starts of the `seen` tags that the record lacks, as one of 0.1.34 does.
-    fn lacking_starts(&self, seen: &[(String, Marker)], in_record: &HashMap<&String, Marker>) -> Vec<String> {
-        let mut starts = self.names.starts_of(seen.iter().filter_map(|(name, _)| self.names.tag_of(name)));
-        starts.retain(|name| !in_record.contains_key(name));
-        starts
-    }
-
-    /// `None` if one of them was invalidated, which may have been after the load of the record.
-    async fn read_lacking_starts(&self, lacking: &[String]) -> Option<TierRead> {
-        // A write changes these in the opposite order.
-        let read = self.create(&[lacking, &[self.names.any_start()]].concat()).await.ok()?;
-        let is_changed = |marker: &Option<Marker>| marker.is_none_or(|marker| marker.is_change());
-        let (any, starts) = read.markers.split_last()?;
-        // A server may have evicted `any`, and made it anew. There, each start has a marker of its own.
-        let keeps_markers = self.config.tier.max_ttl().is_none();
-        let had_no_write = keeps_markers && !is_changed(any);
-        if had_no_write || !starts.iter().any(is_changed) { Some(read) } else { None }
-    }
-
-    /// Whether a record is valid although it lacks the declared marker `name`, whose state is `current`.
-    ///
-    /// Usually it is not: a version of the program with other tags has stored it. But earlier releases have
-    /// added fewer forms to the tags of queries, and to keys with type arguments. A record may lack the
-    /// marker of such a form as long as no invalidation has changed that marker.
-    fn may_lack(&self, name: &String, current: Option<Marker>, declared: &[String]) -> bool {
-        let is_added = |tag: &str| Reserved::is_internal(tag) || Reserved::of(tag) == Some(Reserved::List);
-        let is_second_form = self.names.tag_of(name).is_some_and(is_added)
-            || declared.iter().any(|key| self.names.portable(key).as_ref() == Some(name));
-        is_second_form && !current.is_some_and(|marker| marker.is_change())
-    }
-
-    /// The tags among the markers of a record, as many as an entry may have. The value's own tags come first
-    /// in a record. Those that do not fit remain dependencies.
-    fn tags_of_copy(&self, markers: &[(String, Marker)]) -> Vec<String> {
-        let tags = || {
-            let all = markers.iter().filter_map(|(name, _)| self.names.tag_of(name));
-            all.filter(|tag| !Reserved::Start.matches(tag))
-        };
-        let most = if counted(tags()) > MAX_TAGS { MAX_TAGS } else { usize::MAX };
-        tags().take(most).map(str::to_owned).collect()
     }
 }

@@ -14,9 +14,9 @@ use std::iter;
 use foldhash::HashSet;
 
 use super::SecondTier;
-use super::builds::OF_PUT;
 use super::found::FoundInTier;
 use super::record_of::Origin;
+use super::search::OF_PUT;
 use crate::base::error::Error;
 use crate::base::fault_injection::{PlantedBug, planted};
 use crate::dependency::{Kind, Name};
@@ -52,7 +52,8 @@ impl Taker<'_> {
     /// record needs, or `None` if the value cannot be decoded or the hook refuses it.
     pub(crate) fn take(
         &self,
-        (tier, engine): (&SecondTier, &Engine),
+        tier: &SecondTier,
+        engine: &Engine,
         found: &FoundInTier,
         taken: &mut Option<Taken>,
     ) -> Option<EntryTags> {
@@ -64,7 +65,7 @@ impl Taker<'_> {
             Ok(value) => value,
             Err(error) => {
                 (self.on_unreadable)(&error);
-                tier.record_unreadable();
+                tier.client.record_unreadable();
                 return None;
             }
         };
@@ -93,7 +94,7 @@ impl SecondTier {
     /// The note for a value in `namespace` whose loader has read `inner`: eight bytes with the label of this
     /// cache (see `siblings.rs`), and then the terms.
     pub(super) fn note(&self, namespace: &str, inner: &[Name], origin: Origin) -> Vec<u8> {
-        let mut note = self.role().label.to_le_bytes().to_vec();
+        let mut note = self.value_names.role().label.to_le_bytes().to_vec();
         if origin == Origin::Put && lacks_version(namespace) {
             note.extend(OF_PUT);
         }
@@ -110,7 +111,7 @@ impl SecondTier {
             definitions: value.history.as_ref().map_or_default(|history| history.definitions.clone()),
         };
         identity.is_own(self.cache, key, namespace)
-            && self.role().may_read(key, note.map(|(label, _)| u64::from_le_bytes(*label)))
+            && self.value_names.role().may_read(key, note.map(|(label, _)| u64::from_le_bytes(*label)))
     }
 
     /// Step 2: offers a valid value to the reader. `None` if the reader refuses it, or gives it a tag whose
@@ -126,8 +127,9 @@ impl SecondTier {
         let mut missing = self.missing_markers(&found, &tags);
         // Only a record of a release without notes may lack these. But no list of 0.1.34 has the marker for
         // writers without its entity.
-        let is_recent =
-            |name: &String| self.names.tag_of(name).is_some_and(|tag| Reserved::UnknownLists.matches(tag));
+        let is_recent = |name: &String| {
+            self.client.names.tag_of(name).is_some_and(|tag| Reserved::UnknownLists.matches(tag))
+        };
         if !missing.iter().all(is_recent) && note::of(&found.payload).is_some() {
             return None;
         }
@@ -135,7 +137,7 @@ impl SecondTier {
         if missing.is_empty() {
             return Some(found);
         }
-        let read = self.create(&missing).await.ok()?;
+        let read = self.client.create(&missing).await.ok()?;
         for (name, marker) in missing.into_iter().zip(read.markers) {
             let marker = marker?;
             // An invalidation has made this marker, and may have come after the load of the value.
@@ -151,11 +153,11 @@ impl SecondTier {
     /// The markers that stand for the keys of `memory_only` functions which the record has in plain text, as
     /// one of 0.1.34 does. A write of this process changes only those.
     fn missing_digests(&self, found: &FoundInTier) -> BTreeSet<String> {
-        let markers = found.markers.iter().filter_map(|(name, _)| self.names.parts_of(name));
+        let markers = found.markers.iter().filter_map(|(name, _)| self.client.names.parts_of(name));
         let keys = markers.filter(|(kind, _)| *kind == "k").map(|(_, key)| key);
-        let secret_keys = keys.filter_map(|key| self.names.as_secret_key(key));
+        let secret_keys = keys.filter_map(|key| self.client.names.as_secret_key(key));
         let mut missing: BTreeSet<_> =
-            secret_keys.flat_map(|key| self.names.of_entry(&key, iter::empty())).collect();
+            secret_keys.flat_map(|key| self.client.names.of_entry(&key, iter::empty())).collect();
         if !missing.is_empty() {
             for (present, _) in &found.markers {
                 missing.remove(present);
@@ -166,7 +168,7 @@ impl SecondTier {
 
     /// Whether a write may have missed the value, or one that it was made of.
     fn has_unreliable_tag(&self, found: &FoundInTier, tags: &EntryTags) -> bool {
-        let markers = found.markers.iter().filter_map(|(name, _)| self.names.parts_of(name));
+        let markers = found.markers.iter().filter_map(|(name, _)| self.client.names.parts_of(name));
         let of_record = markers.filter(|(kind, _)| *kind == "t").map(|(_, tag)| tag);
         of_record.chain(tags.names()).any(unreliable::includes)
     }
@@ -174,9 +176,9 @@ impl SecondTier {
     /// The names of the markers that the reader needs and the record lacks. For a record without a note, the
     /// second markers of keys with type arguments are needed too.
     fn missing_markers(&self, found: &FoundInTier, tags: &EntryTags) -> Vec<String> {
-        let mut needed = self.names.of_tags(&tags.names().collect::<Vec<_>>());
+        let mut needed = self.client.names.of_tags(&tags.names().collect::<Vec<_>>());
         if note::of(&found.payload).is_none() {
-            needed.extend(found.markers.iter().filter_map(|(name, _)| self.names.portable(name)));
+            needed.extend(found.markers.iter().filter_map(|(name, _)| self.client.names.portable(name)));
         }
         if !needed.is_empty() {
             let present: HashSet<&String> = found.markers.iter().map(|(name, _)| name).collect();

@@ -12,9 +12,9 @@ use std::time::Duration;
 use bytes::Bytes;
 use tokio::task::AbortHandle;
 
-use super::SecondTier;
+use super::client::TierClient;
 use crate::base::error::CacheResult;
-use crate::base::sync::Arc;
+use crate::base::sync::{Arc, PlainMutex};
 use crate::base::time::clock::Tick;
 use crate::base::time::sleep::system_sleep;
 use crate::lease::random_number;
@@ -62,7 +62,7 @@ impl Drop for Task {
 
 /// Keeps locks alive until it is dropped.
 #[derive(Debug)]
-pub(super) struct Renewal {
+struct Renewal {
     /// Set if the locks name a heartbeat.
     heartbeat: Option<u64>,
     _task: Task,
@@ -71,7 +71,7 @@ pub(super) struct Renewal {
 /// A lock of this process. Dropping it gives it back.
 #[derive(Debug)]
 pub(super) struct HeldLock {
-    tier: Arc<SecondTier>,
+    client: Arc<TierClient>,
     name: String,
     /// `None` after another record has replaced the lock.
     token: Option<Token>,
@@ -93,11 +93,11 @@ impl Drop for HeldLock {
     fn drop(&mut self) {
         self.renewal = None;
         let Some(token) = self.token.take() else { return };
-        let tier = Arc::clone(&self.tier);
+        let client = Arc::clone(&self.client);
         let name = std::mem::take(&mut self.name);
         // The token makes sure that only this lock is removed, not a record that has replaced it meanwhile.
         // If the call fails, the lock expires by itself.
-        self.tier.dispatch(async move { drop(tier.replace(&name, &token, None).await) });
+        self.client.dispatch(async move { drop(client.replace(&name, &token, None).await) });
     }
 }
 
@@ -118,14 +118,14 @@ impl<'a> Wait<'a> {
     }
 
     /// How long the caller has waited.
-    pub(super) fn so_far(&self, tier: &SecondTier) -> Duration {
-        self.begun.map_or(Duration::ZERO, |(since, _)| Tick::of(&tier.clock).since(since))
+    pub(super) fn so_far(&self, client: &TierClient) -> Duration {
+        self.begun.map_or(Duration::ZERO, |(since, _)| client.now().since(since))
     }
 
     /// Pauses before the next look at a lock. Returns `false` at once if the caller has waited enough.
-    pub(super) async fn pause(&mut self, tier: &SecondTier, lock: &Token) -> bool {
-        let waited = self.so_far(tier);
-        let (_, limit) = *self.begun.get_or_insert_with(|| (Tick::of(&tier.clock), (self.timeout)()));
+    pub(super) async fn pause(&mut self, client: &TierClient, lock: &Token) -> bool {
+        let waited = self.so_far(client);
+        let (_, limit) = *self.begun.get_or_insert_with(|| (client.now(), (self.timeout)()));
         if !self.locks.contains(lock) {
             self.locks.push(lock.clone());
         }
@@ -140,14 +140,25 @@ impl<'a> Wait<'a> {
     }
 }
 
-impl SecondTier {
+/// Takes the load locks of this process, and tells whether those of others still count.
+pub(super) struct LoadLocks {
+    client: Arc<TierClient>,
+    heartbeat: PlainMutex<Weak<Renewal>>,
+}
+
+impl LoadLocks {
+    pub(super) fn new(client: Arc<TierClient>) -> Self {
+        Self { client, heartbeat: PlainMutex::default() }
+    }
+
     /// Puts a lock in the place of a record. `None` if another process has replaced that one first.
     ///
     /// If the load serves no other key (`is_alone`), the lock gets a task that renews it. Otherwise it names
     /// the heartbeat of this process.
-    pub(super) async fn lock(
-        self: &Arc<Self>,
-        (name, replaces): (&str, &Token),
+    pub(super) async fn take(
+        &self,
+        name: &str,
+        replaces: &Token,
         mut lock: LoadLock,
         is_alone: bool,
     ) -> CacheResult<Option<HeldLock>> {
@@ -155,16 +166,21 @@ impl SecondTier {
         lock.heartbeat = heartbeat.as_ref().and_then(|renewal| renewal.heartbeat);
         let record = lock.write();
         let ttl = if is_alone { LOCK_TTL } else { LONG_LOCK_TTL };
-        let is_locked = self.replace(name, replaces, Some((record.clone(), ttl))).await?;
+        let is_locked = self.client.replace(name, replaces, Some((record.clone(), ttl))).await?;
         if !is_locked {
             return Ok(None);
         }
         let token = Some(Token::of(&record));
         let renewal = match heartbeat {
             Some(heartbeat) => heartbeat,
-            None => self.renew_with(None, Arc::clone(self).renew(name.to_owned(), record)),
+            None => self.renew_with(None, renew(Arc::clone(&self.client), name.to_owned(), record)),
         };
-        Ok(Some(HeldLock { tier: Arc::clone(self), name: name.to_owned(), token, renewal: Some(renewal) }))
+        Ok(Some(HeldLock {
+            client: Arc::clone(&self.client),
+            name: name.to_owned(),
+            token,
+            renewal: Some(renewal),
+        }))
     }
 
     /// Whether the holder of a lock with this remaining time to live still runs.
@@ -174,20 +190,21 @@ impl SecondTier {
         if is_recent(remaining, LONG_LOCK_TTL) {
             return true;
         }
-        let read = self.call(self.config.tier.read(Some(&self.names.heartbeat(heartbeat)), &[])).await;
+        let read = self.client.read_record(&self.client.names.heartbeat(heartbeat)).await;
         let Ok(read) = read else { return false };
-        read.value.is_some_and(|(_, remaining)| is_recent(remaining, LOCK_TTL))
+        read.is_some_and(|(_, remaining)| is_recent(remaining, LOCK_TTL))
     }
 
-    /// The heartbeat of this process, which starts now unless it is running. The tier holds it weakly, so it
+    /// The heartbeat of this process, which starts now unless it is running. It is held weakly here, so it
     /// stops with the last lock that names it.
-    fn heartbeat(self: &Arc<Self>) -> Arc<Renewal> {
+    fn heartbeat(&self) -> Arc<Renewal> {
         let mut current = self.heartbeat.lock();
         if let Some(running) = Weak::upgrade(&current) {
             return running;
         }
         let id = random_number();
-        let renewal = self.renew_with(Some(id), Arc::clone(self).beat(self.names.heartbeat(id)));
+        let renewal =
+            self.renew_with(Some(id), beat(Arc::clone(&self.client), self.client.names.heartbeat(id)));
         *current = Arc::downgrade(&renewal);
         renewal
     }
@@ -198,59 +215,34 @@ impl SecondTier {
         heartbeat: Option<u64>,
         task: impl Future<Output = ()> + Send + 'static,
     ) -> Arc<Renewal> {
-        Arc::new(Renewal { heartbeat, _task: Task(self.worker().spawn(task).abort_handle()) })
-    }
-
-    /// Writes the heartbeat again and again. The pause comes first, so that a quick load costs no write.
-    async fn beat(self: Arc<Self>, name: String) {
-        let record = LoadLock::new(&[]).write();
-        loop {
-            system_sleep(RENEW_EVERY).await;
-            let new = || Some((record.clone(), LOCK_TTL));
-            if let Ok(false) = self.replace(&name, &Token::of(&record), new()).await {
-                // Nobody else writes this name. So this is the first beat, or the tier has lost the record.
-                let _ = self.replace(&name, &Token::ABSENT, new()).await;
-            }
-        }
-    }
-
-    /// Renews the time to live of a lock until the lock is gone. After an error of the tier it may still be
-    /// there, so the next round tries again.
-    async fn renew(self: Arc<Self>, name: String, record: Bytes) {
-        let token = Token::of(&record);
-        loop {
-            system_sleep(RENEW_EVERY).await;
-            if let Ok(false) = self.replace(&name, &token, Some((record.clone(), LOCK_TTL))).await {
-                return;
-            }
-        }
+        Arc::new(Renewal { heartbeat, _task: Task(self.client.worker().spawn(task).abort_handle()) })
     }
 
     /// Waits for the right to renew a record that stays in use meanwhile. Read the record again afterwards:
     /// the last holder may have done the work. `None` if the caller must go on without the right.
-    pub(super) async fn lock_beside(
-        self: &Arc<Self>,
+    pub(super) async fn take_beside(
+        &self,
         record: &str,
         wait: &mut Wait<'_>,
         is_alone: bool,
     ) -> Option<HeldLock> {
-        let name = self.names.lock_beside(record);
+        let name = self.client.names.lock_beside(record);
         let mut attempts = 0;
         while attempts < LOCK_ATTEMPTS {
-            let present = self.call(self.config.tier.read(Some(&name), &[])).await.ok()?.value;
+            let present = self.client.read_record(&name).await.ok()?;
             let token = Token::of_present(present.as_ref());
             if let Some((stored, remaining)) = present
                 && let Some(Record::Lock(lock)) = Record::read(&stored)
                 && self.is_alive(lock, remaining).await
             {
                 // A living process has the lock. `wait` limits these rounds, so they are no attempts.
-                let has_paused = wait.pause(self, &token).await;
+                let has_paused = wait.pause(&self.client, &token).await;
                 if !has_paused {
                     return None;
                 }
                 continue;
             }
-            match self.lock((&name, &token), LoadLock::new(&[]), is_alone).await.ok()? {
+            match self.take(&name, &token, LoadLock::new(&[]), is_alone).await.ok()? {
                 Some(held) => return Some(held),
                 // Another process was faster.
                 None => attempts += 1,
@@ -258,14 +250,29 @@ impl SecondTier {
         }
         None
     }
+}
 
-    /// Replaces or removes the record with this token. Returns whether it was still there.
-    pub(super) async fn replace(
-        &self,
-        name: &str,
-        replaces: &Token,
-        new: Option<(Bytes, Duration)>,
-    ) -> CacheResult<bool> {
-        self.call(self.config.tier.replace(name, replaces.as_bytes(), new)).await
+/// Writes the heartbeat again and again. The pause comes first, so that a quick load costs no write.
+async fn beat(client: Arc<TierClient>, name: String) {
+    let record = LoadLock::new(&[]).write();
+    loop {
+        system_sleep(RENEW_EVERY).await;
+        let new = || Some((record.clone(), LOCK_TTL));
+        if let Ok(false) = client.replace(&name, &Token::of(&record), new()).await {
+            // Nobody else writes this name. So this is the first beat, or the tier has lost the record.
+            let _ = client.replace(&name, &Token::ABSENT, new()).await;
+        }
+    }
+}
+
+/// Renews the time to live of a lock until the lock is gone. After an error of the tier it may still be
+/// there, so the next round tries again.
+async fn renew(client: Arc<TierClient>, name: String, record: Bytes) {
+    let token = Token::of(&record);
+    loop {
+        system_sleep(RENEW_EVERY).await;
+        if let Ok(false) = client.replace(&name, &token, Some((record.clone(), LOCK_TTL))).await {
+            return;
+        }
     }
 }

@@ -13,17 +13,20 @@ use std::time::Duration;
 use foldhash::HashMap;
 use futures_util::future::{try_join, try_join_all};
 
-use super::SecondTier;
+use super::client::TierClient;
 use crate::base::error::CacheResult;
 use crate::base::fault_injection::{PlantedBug, planted};
 use crate::base::sync::{Arc, PlainMutex};
-use crate::base::time::clock::Tick;
 use crate::invalidation::CacheInvalidation;
 use crate::lease::Marker;
 
-/// The overwrites of this process that are between steps 1 and 3, by the names of their markers.
-#[derive(Debug, Default)]
-pub(super) struct Overwrites(PlainMutex<HashMap<String, OfKey>>);
+/// The overwrites of this process that are between steps 1 and 3. Invalidations change their markers
+/// through it, so that each overwrite learns what has happened to its marker.
+#[derive(Debug)]
+pub(super) struct Overwrites {
+    client: Arc<TierClient>,
+    by_marker: PlainMutex<HashMap<String, OfKey>>,
+}
 
 #[derive(Debug, Default)]
 struct OfKey {
@@ -39,7 +42,7 @@ struct OfKey {
     is_in_write: bool,
 }
 
-/// What [`SecondTier::change_key_from`] has found.
+/// What [`Overwrites::change_key_from`] has found.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum KeyChange {
     /// All markers of the key are changed, and no other write had changed them before.
@@ -61,19 +64,19 @@ struct Expected {
 /// Follows the changes of one marker from step 1 until it is dropped.
 #[derive(Debug)]
 pub(super) struct Overwrite {
-    tier: Arc<SecondTier>,
+    all: Arc<Overwrites>,
     pub(super) marker: String,
 }
 
 impl Overwrite {
     /// Call it before step 1. Returns one for each marker of the key.
-    pub(super) fn begin(tier: &Arc<SecondTier>, key: &str) -> Vec<Self> {
-        tier.names.of_key(key).map(|marker| Self::of_marker(tier, marker)).collect()
+    pub(super) fn begin(all: &Arc<Overwrites>, key: &str) -> Vec<Self> {
+        all.client.names.of_key(key).map(|marker| Self::of_marker(all, marker)).collect()
     }
 
-    pub(super) fn of_marker(tier: &Arc<SecondTier>, marker: String) -> Self {
-        tier.overwrites.0.lock().entry(marker.clone()).or_default().open += 1;
-        Self { tier: Arc::clone(tier), marker }
+    pub(super) fn of_marker(all: &Arc<Overwrites>, marker: String) -> Self {
+        all.by_marker.lock().entry(marker.clone()).or_default().open += 1;
+        Self { all: Arc::clone(all), marker }
     }
 
     /// Records that step 2 invalidates other targets too.
@@ -100,15 +103,13 @@ impl Overwrite {
 
     /// Runs `work` on the state of the marker, under the lock.
     fn with<R>(&self, work: impl FnOnce(&mut OfKey) -> R) -> R {
-        work(
-            self.tier.overwrites.0.lock().get_mut(&self.marker).expect("it stays while an overwrite is open"),
-        )
+        work(self.all.by_marker.lock().get_mut(&self.marker).expect("it stays while an overwrite is open"))
     }
 }
 
 impl Drop for Overwrite {
     fn drop(&mut self) {
-        let mut all = self.tier.overwrites.0.lock();
+        let mut all = self.all.by_marker.lock();
         let Some(state) = all.get_mut(&self.marker) else { return };
         state.open -= 1;
         if state.open == 0 {
@@ -117,15 +118,19 @@ impl Drop for Overwrite {
     }
 }
 
-impl SecondTier {
+impl Overwrites {
+    pub(super) fn new(client: Arc<TierClient>) -> Self {
+        Self { client, by_marker: PlainMutex::default() }
+    }
+
     /// Tells the open overwrites of an invalidation in this process. Call it before that goes to the tier.
-    pub(super) fn count_for_overwrites(&self, what: &CacheInvalidation) {
-        let mut all = self.overwrites.0.lock();
+    pub(super) fn count_invalidation(&self, what: &CacheInvalidation) {
+        let mut all = self.by_marker.lock();
         // Usually no overwrite is open, and then the names need not be built.
         if all.is_empty() {
             return;
         }
-        for marker in self.names.of_invalidation(what) {
+        for marker in self.client.names.of_invalidation(what) {
             all.entry(marker).and_modify(|state| state.invalidations += 1);
         }
     }
@@ -133,11 +138,15 @@ impl SecondTier {
     /// Changes the markers of a key. Each one that was still as in `seen` gets its new value there.
     pub(super) async fn change_key_from(&self, key: &str, seen: &mut [(String, Marker)]) -> KeyChange {
         let mut change = KeyChange::Alone;
-        for own in self.names.of_key(key) {
+        for own in self.client.names.of_key(key) {
             let Some((_, marker)) = seen.iter_mut().find(|(name, _)| *name == own) else {
                 return KeyChange::Failed;
             };
-            match self.call(self.config.tier.change_from(&own, *marker, self.config.marker_ttl())).await {
+            match self
+                .client
+                .call(self.client.config.tier.change_from(&own, *marker, self.client.config.marker_ttl()))
+                .await
+            {
                 Ok(Some(new)) => *marker = new,
                 Ok(None) => change = KeyChange::Overlapped,
                 Err(_) => return KeyChange::Failed,
@@ -148,8 +157,8 @@ impl SecondTier {
 
     /// Removes the markers from the list that step 2 is going to compare. A change before that step would
     /// look like an overlapping write.
-    pub(super) fn leave_to_overwrites(&self, markers: &mut Vec<String>) {
-        let all = self.overwrites.0.lock();
+    pub(super) fn leave_out_expected(&self, markers: &mut Vec<String>) {
+        let all = self.by_marker.lock();
         markers.retain(|marker| all.get(marker).is_none_or(|state| state.expected.is_none()));
     }
 
@@ -157,7 +166,7 @@ impl SecondTier {
     /// attempt fails, the next one just changes the marker.
     fn take_expected(&self, markers: &mut Vec<String>) -> Expected {
         let mut expected = Expected { markers: Vec::new(), is_in_write: false };
-        let mut all = self.overwrites.0.lock();
+        let mut all = self.by_marker.lock();
         markers.retain(|marker| {
             let Some(state) = all.get_mut(marker) else { return true };
             let Some(before) = state.expected.take() else { return true };
@@ -175,7 +184,7 @@ impl SecondTier {
     pub(super) async fn change_markers(&self, mut markers: Vec<String>, ttl: Duration) -> CacheResult<()> {
         let Expected { markers: compared, is_in_write } = self.take_expected(&mut markers);
         let (epochs, compared): (Vec<_>, Vec<_>) =
-            compared.into_iter().partition(|(marker, _)| self.names.is_epoch(marker));
+            compared.into_iter().partition(|(marker, _)| self.client.names.is_epoch(marker));
         // A step without markers is left out, because its success would close the circuit breaker.
         if !epochs.is_empty() || !markers.is_empty() {
             self.step(try_join(self.compare_and_change(epochs, ttl), self.change_unseen(&markers, ttl)))
@@ -188,7 +197,7 @@ impl SecondTier {
         // another process may have rebuilt a total from a row whose marker was still the old one. And the
         // first step may have changed the marker of a tag before its compared epoch.
         if is_in_write {
-            markers.retain(|marker| !self.names.is_epoch(marker));
+            markers.retain(|marker| !self.client.names.is_epoch(marker));
             if !markers.is_empty() {
                 self.step(self.change_unseen(&markers, ttl)).await?;
             }
@@ -199,32 +208,31 @@ impl SecondTier {
     /// One round trip, with a timeout of its own. It also runs while the circuit breaker is open: this is how
     /// the cache learns that the tier is back.
     async fn step<T>(&self, change: impl Future<Output = CacheResult<T>>) -> CacheResult<T> {
-        self.observe(Tick::of(&self.clock), change).await
+        self.client.observe(self.client.now(), change).await
     }
 
     /// Changes markers without comparing them. An empty list costs no call.
     async fn change_unseen(&self, markers: &[String], ttl: Duration) -> CacheResult<()> {
-        if markers.is_empty() { Ok(()) } else { self.config.tier.change(markers, ttl).await }
+        if markers.is_empty() { Ok(()) } else { self.client.config.tier.change(markers, ttl).await }
     }
 
     /// Runs [`change_for_overwrite`](Self::change_for_overwrite) for all these markers at the same time.
     async fn compare_and_change(&self, compared: Vec<(String, Marker)>, ttl: Duration) -> CacheResult<()> {
-        try_join_all(compared.into_iter().map(|one| self.change_for_overwrite(one, ttl))).await?;
+        try_join_all(
+            compared.into_iter().map(|(marker, expected)| self.change_for_overwrite(marker, expected, ttl)),
+        )
+        .await?;
         Ok(())
     }
 
     /// Changes a marker. If it was still the expected one, its overwrite learns the new marker for step 3.
-    async fn change_for_overwrite(
-        &self,
-        (marker, expected): (String, Marker),
-        ttl: Duration,
-    ) -> CacheResult<()> {
-        let mut changed_to = self.config.tier.change_from(&marker, expected, ttl).await?;
+    async fn change_for_overwrite(&self, marker: String, expected: Marker, ttl: Duration) -> CacheResult<()> {
+        let mut changed_to = self.client.config.tier.change_from(&marker, expected, ttl).await?;
         if planted(PlantedBug::OverwriteIgnoresOthers) {
-            changed_to = self.config.tier.read(None, std::slice::from_ref(&marker)).await?.markers[0];
+            changed_to = self.client.config.tier.read(None, std::slice::from_ref(&marker)).await?.markers[0];
         }
         let change = changed_to.map(|new| (expected, new));
-        self.overwrites.0.lock().entry(marker).and_modify(|state| state.change = change);
+        self.by_marker.lock().entry(marker).and_modify(|state| state.change = change);
         Ok(())
     }
 }

@@ -9,16 +9,17 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use super::SecondTier;
-use crate::base::sync::{AtomicU64, Ordering, PlainMutex};
+use super::client::TierClient;
+use crate::base::sync::{Arc, AtomicU64, Ordering, PlainMutex};
 use crate::invalidation::CacheInvalidation;
 use crate::key::tag::Reserved;
 use crate::key::without_version;
 use crate::lease::{Marker, NearLease};
 use crate::sharing::tier_storage::TierRead;
 
-/// Spares the loads of a program without such writes a call of the tier.
+/// Asks the tier for pauses. What it remembers spares that call to a program without such writes.
 pub(super) struct Pauses {
+    client: Arc<TierClient>,
     length: Duration,
     /// How often the tier has reported the marker of any pause.
     reports: AtomicU64,
@@ -27,8 +28,8 @@ pub(super) struct Pauses {
 }
 
 impl Pauses {
-    pub(super) fn new(length: Duration) -> Self {
-        Self { length, reports: AtomicU64::new(0), none_since: PlainMutex::default() }
+    pub(super) fn new(client: Arc<TierClient>, length: Duration) -> Self {
+        Self { client, length, reports: AtomicU64::new(0), none_since: PlainMutex::default() }
     }
 
     pub(super) fn record_report(&self) {
@@ -44,9 +45,7 @@ impl Pauses {
         let Some((earlier, reports)) = &*self.none_since.lock() else { return false };
         lease.is_some_and(|lease| lease.is(earlier)) && *reports == self.reports.load(Ordering::Acquire)
     }
-}
 
-impl SecondTier {
     /// Whether a write may still change a value with this key and the markers `names`, which `read` begins
     /// with. `false` if the tier fails.
     pub(super) async fn is_caching_paused(
@@ -55,36 +54,35 @@ impl SecondTier {
         names: &[String],
         read: &TierRead,
     ) -> bool {
-        if self.pauses.are_ruled_out(read.lease.as_ref()) {
+        if self.are_ruled_out(read.lease.as_ref()) {
             return false;
         }
-        let recent =
-            names.iter().zip(&read.markers).filter(|(_, marker)| self.pauses.is_recent(marker.as_ref()));
+        let recent = names.iter().zip(&read.markers).filter(|(_, marker)| self.is_recent(marker.as_ref()));
         let changed: Vec<_> = recent.map(|(name, _)| name).collect();
         if changed.is_empty() || !self.has_any_pause().await {
             return false;
         }
         let mut targets = key.map_or_default(|key| self.prefixes_of(key));
         for name in changed {
-            let tag = if *name == self.names.all() {
+            let tag = if *name == self.client.names.all() {
                 Some(Reserved::Start.text())
             } else {
-                self.names.tag_of(name)
+                self.client.names.tag_of(name)
             };
             targets.extend(tag.map(|tag| CacheInvalidation::Tag(tag.to_owned())));
         }
-        let pauses: BTreeSet<_> = targets.iter().map(|what| self.names.pause_of(what)).collect();
-        let Ok(read) = self.read(None, &Vec::from_iter(pauses)).await else { return false };
-        read.markers.iter().any(|marker| self.pauses.is_recent(marker.as_ref()))
+        let pauses: BTreeSet<_> = targets.iter().map(|what| self.client.names.pause_of(what)).collect();
+        let Ok(read) = self.client.read(None, &Vec::from_iter(pauses)).await else { return false };
+        read.markers.iter().any(|marker| self.is_recent(marker.as_ref()))
     }
 
     async fn has_any_pause(&self) -> bool {
         // Counted first, so that a report during the read is not taken for an earlier one.
-        let reports = self.pauses.reports.load(Ordering::Acquire);
-        let Ok(read) = self.read(None, &[self.names.any_pause()]).await else { return false };
-        let has_any = read.markers.iter().any(|marker| self.pauses.is_recent(marker.as_ref()));
+        let reports = self.reports.load(Ordering::Acquire);
+        let Ok(read) = self.client.read(None, &[self.client.names.any_pause()]).await else { return false };
+        let has_any = read.markers.iter().any(|marker| self.is_recent(marker.as_ref()));
         if !has_any {
-            *self.pauses.none_since.lock() = read.lease.map(|lease| (lease, reports));
+            *self.none_since.lock() = read.lease.map(|lease| (lease, reports));
         }
         has_any
     }
@@ -93,7 +91,7 @@ impl SecondTier {
     fn prefixes_of(&self, key: &str) -> Vec<CacheInvalidation> {
         let plain = without_version(key);
         let ends = [0].into_iter().chain(plain.match_indices(':').map(|(at, _)| at)).chain([plain.len()]);
-        let count = if self.names.may_have_value(key) { usize::MAX } else { 2 };
+        let count = if self.client.names.may_have_value(key) { usize::MAX } else { 2 };
         ends.take(count).map(|end| CacheInvalidation::Prefix(plain[..end].to_owned())).collect()
     }
 }

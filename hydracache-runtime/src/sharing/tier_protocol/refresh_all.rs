@@ -9,15 +9,21 @@ use bytes::Bytes;
 use foldhash::HashSet;
 use xxhash_rust::xxh3::xxh3_128;
 
-use super::SecondTier;
-use super::overwrite::KeyChange;
+use super::client::TierClient;
+use super::overwrite::{KeyChange, Overwrites};
 use super::record_of::EncodedValue;
+use crate::base::sync::{Arc, PlainMutex};
 use crate::entry::encoding::note;
 use crate::lease::Marker;
 use crate::sharing::tier_storage::{Record, TierRead};
 
-/// The hashes of the keys that were loaded or written.
-pub(super) type Refreshed = HashSet<u128>;
+/// Knows which keys have had their first use.
+pub(super) struct RefreshAll {
+    client: Arc<TierClient>,
+    overwrites: Arc<Overwrites>,
+    /// The hashes of the keys that were loaded or written.
+    refreshed: PlainMutex<HashSet<u128>>,
+}
 
 /// What the tier had for a key when its first load in this process began.
 #[derive(Debug)]
@@ -27,15 +33,19 @@ pub(super) struct FirstUse {
     stored: Option<(BTreeSet<String>, Bytes)>,
 }
 
-impl SecondTier {
+impl RefreshAll {
+    pub(super) fn new(client: Arc<TierClient>, overwrites: Arc<Overwrites>) -> Self {
+        Self { client, overwrites, refreshed: PlainMutex::default() }
+    }
+
     /// Whether a call must not take the stored value of this key.
     pub(super) fn must_refresh(&self, key: &str) -> bool {
-        self.config.refreshes_all && !self.refreshed.lock().contains(&xxh3_128(key.as_bytes()))
+        self.client.config.refreshes_all && !self.refreshed.lock().contains(&xxh3_128(key.as_bytes()))
     }
 
     /// Remembers the stored value in `read`, for the comparison with the loaded one.
     pub(super) fn first_use(&self, key: &str, read: &TierRead) -> FirstUse {
-        let marker = self.names.key(key);
+        let marker = self.client.names.key(key);
         let is_current =
             |(name, seen): &(String, Marker)| *name == marker && read.markers.contains(&Some(*seen));
         let stored = match read.value.as_ref().and_then(|(stored, _)| Record::read(stored)) {
@@ -68,7 +78,7 @@ impl SecondTier {
         let may_store = if is_same {
             true
         } else {
-            match self.change_key_from(&key, markers).await {
+            match self.overwrites.change_key_from(&key, markers).await {
                 KeyChange::Alone => true,
                 KeyChange::Overlapped => false,
                 // The stored value may still be valid, so the next use must load the key again.
@@ -81,7 +91,7 @@ impl SecondTier {
 
     /// Records that the tier has no older value of this key any more, so calls may take its value again.
     pub(super) fn count_as_refreshed(&self, key: &str) {
-        if self.config.refreshes_all {
+        if self.client.config.refreshes_all {
             self.refreshed.lock().insert(xxh3_128(key.as_bytes()));
         }
     }

@@ -4,9 +4,7 @@
 
 use xxhash_rust::xxh3::xxh3_64;
 
-use super::SecondTier;
 use crate::key::definitions::Declared;
-use crate::problem::{ProblemKind, Problems, finding, report};
 
 /// What a cache is in its runtime.
 #[derive(Debug, Clone, Copy, Default)]
@@ -17,6 +15,17 @@ pub(super) struct Role {
 }
 
 impl Role {
+    /// `name` is the name of the cache in its runtime, if the cache needs a label.
+    pub(super) fn new(name: Option<&str>, has_siblings: bool) -> Self {
+        Self { label: name.map_or(0, |name| xxh3_64(name.as_bytes())), has_siblings }
+    }
+
+    /// What the name of a value includes of the label. Siblings need their own names, or they would replace
+    /// each other's values.
+    pub(super) fn label_in_name(self, key: &str) -> u64 {
+        if self.has_siblings && !has_one_cache(key) { self.label } else { 0 }
+    }
+
     /// Whether this cache may use a value of the tier. `writer` is the label of the cache that has stored it,
     /// or `None` in the record of an earlier release.
     pub(super) fn may_read(self, key: &str, writer: Option<u64>) -> bool {
@@ -34,60 +43,4 @@ impl Role {
 /// value for such a key.
 fn has_one_cache(key: &str) -> bool {
     Declared::of(key).is_some_and(|function| function.cache.is_some())
-}
-
-impl SecondTier {
-    /// The role that [`enter_runtime`](Self::enter_runtime) has set. Before that, the cache counts as a
-    /// default cache without siblings.
-    pub(super) fn role(&self) -> Role {
-        self.role.get().copied().unwrap_or_default()
-    }
-
-    /// Sets the role of this cache from its `name` in a runtime, which is empty for the default cache. `all`
-    /// are the tiers of that runtime's caches.
-    ///
-    /// A cache may be passed to several runtimes, or under several names. Only the first call counts.
-    pub(in crate::sharing) fn enter_runtime<'a>(
-        &self,
-        name: &str,
-        problems: &Problems,
-        mut all: impl Iterator<Item = &'a Self>,
-    ) {
-        let has_siblings = all.any(|other| self.is_sibling_of(other));
-        // A cache without a `name` of its own also gets a label, because its sibling may be in another
-        // process.
-        let needs_label = !name.is_empty() && (has_siblings || self.names.are_default());
-        let label = if needs_label { xxh3_64(name.as_bytes()) } else { 0 };
-        let is_first = self.role.set(Role { label, has_siblings }).is_ok();
-        if is_first && needs_label && has_siblings {
-            let finding = finding!(
-                "the cache `{name}` has the same `name` as another one on its second tier",
-                fix = "add `.name({name:?})` to its builder"
-            );
-            report!(problems, ProblemKind::SameCacheName, name, finding = &finding);
-        }
-    }
-
-    /// Whether `other` belongs to another cache, which uses the same names on what may be the same tier.
-    fn is_sibling_of(&self, other: &Self) -> bool {
-        if self.cache == other.cache || self.names != other.names {
-            return false;
-        }
-        match (self.config.tier.place(), other.config.tier.place()) {
-            (Some(own_place), Some(other_place)) => own_place == other_place,
-            // A tier that does not say where it is may be the same one.
-            _ => true,
-        }
-    }
-
-    /// The name of a value that all builds share. `None` if the value stays in this process.
-    pub(super) fn common_name(&self, fingerprint: u64, codec: u8, key: &str) -> Option<String> {
-        if self.stays_here(key) {
-            return None;
-        }
-        // Siblings need names of their own, or they would replace each other's values.
-        let Role { label, has_siblings } = self.role();
-        let apart = if has_siblings && !has_one_cache(key) { label } else { 0 };
-        Some(self.names.value(fingerprint ^ apart, codec, key))
-    }
 }

@@ -14,9 +14,8 @@ use std::time::Duration;
 use bytes::Bytes;
 use xxhash_rust::xxh3::xxh3_64;
 
-use super::SecondTier;
-use crate::base::sync::PlainMutex;
-use crate::base::time::clock::Tick;
+use super::client::TierClient;
+use crate::base::sync::{Arc, PlainMutex};
 use crate::sharing::tier_storage::TierRead;
 
 /// How many values are remembered: as many as a cache of the default size has entries.
@@ -29,11 +28,18 @@ enum Fetch {
     IsTooSlow,
 }
 
-/// The values whose last fetch has timed out, by the hash of their name.
-#[derive(Default)]
-pub(super) struct SlowValues(PlainMutex<foldhash::HashMap<u64, Fetch>>);
+/// Fetches values, and remembers the slow ones.
+pub(super) struct SlowValues {
+    client: Arc<TierClient>,
+    /// The values whose last fetch has timed out, by the hash of their name.
+    timed_out: PlainMutex<foldhash::HashMap<u64, Fetch>>,
+}
 
 impl SlowValues {
+    pub(super) fn new(client: Arc<TierClient>) -> Self {
+        Self { client, timed_out: PlainMutex::default() }
+    }
+
     pub(super) fn is_too_slow(&self, name: &str) -> bool {
         self.get(name) == Some(Fetch::IsTooSlow)
     }
@@ -41,33 +47,31 @@ impl SlowValues {
     /// The next load of the key tries the tier again, because the record may have been replaced or
     /// the network may be faster by then.
     pub(super) fn forget(&self, name: &str) {
-        self.0.lock().remove(&xxh3_64(name.as_bytes()));
+        self.timed_out.lock().remove(&xxh3_64(name.as_bytes()));
     }
 
     fn get(&self, name: &str) -> Option<Fetch> {
-        let all = self.0.lock();
+        let all = self.timed_out.lock();
         if all.is_empty() { None } else { all.get(&xxh3_64(name.as_bytes())).copied() }
     }
 
     fn set(&self, name: &str, fetch: Fetch) {
-        let mut all = self.0.lock();
+        let mut all = self.timed_out.lock();
         // Keys that nobody asks for again would stay for ever.
         if all.len() >= REMEMBERED {
             all.clear();
         }
         all.insert(xxh3_64(name.as_bytes()), fetch);
     }
-}
 
-impl SecondTier {
     /// The value under a name that no load of this process replaces. One that is too slow counts as absent.
     pub(super) async fn fetch_unless_slow(
         &self,
         name: &str,
         markers: &[String],
     ) -> Option<(Bytes, Duration)> {
-        if self.slow_values.is_too_slow(name) {
-            self.slow_values.forget(name);
+        if self.is_too_slow(name) {
+            self.forget(name);
             return None;
         }
         self.fetch(name, markers).await?.value
@@ -75,17 +79,17 @@ impl SecondTier {
 
     /// Reads a value with its markers, and remembers a timeout. `None` after any failure.
     pub(super) async fn fetch(&self, name: &str, markers: &[String]) -> Option<TierRead> {
-        let has_timed_out = self.slow_values.get(name).is_some();
+        let has_timed_out = self.get(name).is_some();
         if has_timed_out {
-            self.read(None, markers).await.ok()?;
+            self.client.read(None, markers).await.ok()?;
         }
-        let begin = Tick::of(&self.clock);
-        let read = self.read(Some(name), markers).await.ok();
-        let is_timeout = read.is_none() && Tick::of(&self.clock).since(begin) >= self.config.timeout;
+        let begin = self.client.now();
+        let read = self.client.read(Some(name), markers).await.ok();
+        let is_timeout = read.is_none() && self.client.now().since(begin) >= self.client.config.timeout;
         if is_timeout {
-            self.slow_values.set(name, if has_timed_out { Fetch::IsTooSlow } else { Fetch::HasTimedOut });
+            self.set(name, if has_timed_out { Fetch::IsTooSlow } else { Fetch::HasTimedOut });
         } else if read.is_some() && has_timed_out {
-            self.slow_values.forget(name);
+            self.forget(name);
         }
         read
     }

@@ -1,15 +1,17 @@
 //! The name of a value has its type, so `contains_key` must try each type that the key may have. One record
 //! of the tier lists them, for groups of keys with the same first segment.
 
+use std::sync::OnceLock;
 use std::time::{Duration, SystemTime};
 
 use foldhash::HashMap;
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
-use super::SecondTier;
+use super::client::TierClient;
 use crate::base::build;
 use crate::base::error::CacheResult;
 use crate::base::platform::wall_clock;
+use crate::base::sync::{Arc, PlainMutex};
 use crate::base::time::clock::{Tick, nanos};
 use crate::base::type_names::without_modules;
 use crate::dependency::name_prefix;
@@ -21,12 +23,9 @@ use crate::sharing::tier_storage::{Token, Types};
 /// How often a process tries to add a type to the list, which others may change at the same time.
 const ATTEMPTS: usize = 3;
 
-/// Until when this process need not list a group with a type again.
-pub(super) type Listed = HashMap<Listing, Tick>;
-
 /// What the list says of a stored value.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-pub(super) struct Listing {
+struct Listing {
     group: u8,
     fingerprint: u64,
     family: Option<u64>,
@@ -71,7 +70,8 @@ impl Group {
         types.of(self.number)
     }
 
-    /// Identifies the types of the function that differ from this one only in their modules, see `moved.rs`.
+    /// Identifies the types of the function that differ from this one only in their modules, see
+    /// `search/moved.rs`.
     ///
     /// A type without a module has no family. Neither has a manual key, because it may have values of two
     /// types with one name.
@@ -84,7 +84,27 @@ impl Group {
     }
 }
 
-impl SecondTier {
+/// The list of types in the tier, and what this process has added to it.
+pub(super) struct TypeList {
+    client: Arc<TierClient>,
+    /// Until when this process need not list a group with a type again.
+    listed: PlainMutex<HashMap<Listing, Tick>>,
+    /// Held while this process changes the list.
+    turn: tokio::sync::Mutex<()>,
+    /// The list as the first miss has read it.
+    first: OnceLock<Types>,
+}
+
+impl TypeList {
+    pub(super) fn new(client: Arc<TierClient>) -> Self {
+        Self {
+            client,
+            listed: PlainMutex::default(),
+            turn: tokio::sync::Mutex::default(),
+            first: OnceLock::new(),
+        }
+    }
+
     /// Makes sure that the list in the tier has the type of a value. Call it before the value is stored, so
     /// that a reader who names no type can find the value.
     ///
@@ -100,9 +120,9 @@ impl SecondTier {
     }
 
     async fn keep_listed(&self, mut listing: Listing) {
-        let now = Tick::of(&self.clock);
+        let now = self.client.now();
         {
-            let mut listed = self.listed_types.lock();
+            let mut listed = self.listed.lock();
             // With values in its SQL, a program would rewrite the list for each result.
             let queries = || listed.keys().filter(|one| one.query.is_some()).count();
             if listing.query.is_some() && !listed.contains_key(&listing) && queries() >= Types::MOST_QUERIES {
@@ -113,10 +133,10 @@ impl SecondTier {
                 return;
             }
             // This is set before the calls below, so that concurrent stores do not repeat them.
-            *until = now.plus(nanos(self.config.max_ttl / 2));
+            *until = now.plus(nanos(self.client.config.max_ttl / 2));
         }
         // Only one replacement of the list can win, and a process starts with many new types and queries.
-        let _turn = self.listing_turn.lock().await;
+        let _turn = self.turn.lock().await;
         for _ in 0..ATTEMPTS {
             match self.add_to_list(listing).await {
                 Ok(true) => return,
@@ -125,18 +145,18 @@ impl SecondTier {
             }
         }
         // The type could not be listed, so the next value of this type tries again.
-        self.listed_types.lock().insert(listing, Tick::ALWAYS);
+        self.listed.lock().insert(listing, Tick::ALWAYS);
     }
 
     /// Returns whether the list has the type now, or `false` if another process has changed it meanwhile.
     async fn add_to_list(&self, listing: Listing) -> CacheResult<bool> {
         let Listing { group, fingerprint, family, query } = listing;
-        let name = self.names.types();
-        let present = self.call(self.config.tier.read(Some(&name), &[])).await?.value;
+        let name = self.client.names.types();
+        let present = self.client.read_record(&name).await?;
         let mut types = present.as_ref().map_or_default(|(stored, _)| Types::read(stored));
         // This process looks again after half of `max_ttl`. A value that it stores just before then lives
         // for another `max_ttl`, and the list must not expire first.
-        let max_ttl = self.config.max_ttl;
+        let max_ttl = self.client.config.max_ttl;
         let outlives_values = present.as_ref().is_some_and(|(_, left)| *left > max_ttl + max_ttl / 2);
         let is_new_in_family = match family {
             Some(family) => types.add_to_family(family, fingerprint),
@@ -149,39 +169,43 @@ impl SecondTier {
             return Ok(true);
         }
         let replaces = Token::of_present(present.as_ref());
-        self.replace(&name, &replaces, Some((types.write(), self.config.marker_ttl()))).await
+        self.client.replace(&name, &replaces, Some((types.write(), self.client.config.marker_ttl()))).await
     }
 
     /// Lists this build for as long as it may have values, so that any process can erase or expire them.
     /// Returns whether that has changed the list.
     fn add_own_build(&self, types: &mut Types) -> bool {
-        if self.config.keeps_across_builds {
+        if self.client.config.keeps_across_builds {
             return false;
         }
         let Some(build) = build::id() else { return false };
-        let max_ttl = self.config.max_ttl;
+        let max_ttl = self.client.config.max_ttl;
         types.add_build(build, hour_in(max_ttl + max_ttl / 2), hour_in(Duration::ZERO))
     }
 
     /// The list of types, which is empty if the tier has none. `None` if the tier does not answer.
-    pub(super) async fn read_types(&self) -> Option<Types> {
-        let read = self.call(self.config.tier.read(Some(&self.names.types()), &[])).await.ok()?;
-        Some(read.value.map_or_default(|(stored, _)| Types::read(&stored)))
+    async fn read_types(&self) -> Option<Types> {
+        let read = self.client.read_record(&self.client.names.types()).await.ok()?;
+        Some(read.map_or_default(|(stored, _)| Types::read(&stored)))
     }
 
-    /// The fingerprints of the types that a value of the key may have.
-    pub(crate) async fn types_of(&self, key: &str) -> Vec<u64> {
-        Group::of(key).types_in(&self.known_types().await).collect()
+    /// The list of types as this process has first read it, so that later misses need no read for it. `None`
+    /// if the tier does not answer.
+    pub(super) async fn first(&self) -> Option<&Types> {
+        if self.first.get().is_none() {
+            let _ = self.first.set(self.read_types().await?);
+        }
+        self.first.get()
     }
 
     /// The list in the tier, and what this process has stored.
-    pub(super) async fn known_types(&self) -> Types {
+    pub(super) async fn known(&self) -> Types {
         self.with_own_types(self.read_types().await.unwrap_or_default())
     }
 
     /// The types that this process has stored count even if the tier has lost the list.
     pub(super) fn with_own_types(&self, mut types: Types) -> Types {
-        for listing in self.listed_types.lock().keys() {
+        for listing in self.listed.lock().keys() {
             types.add(listing.group, listing.fingerprint);
         }
         self.add_own_build(&mut types);

@@ -21,8 +21,8 @@ impl SecondTier {
         if lookup.fingerprint.is_some() || lookup.needs_markers || lookup.overwrites {
             return None;
         }
-        let lease = self.config.tier.lease_of_all_changes()?;
-        let names = self.names.of_entry(lookup.key, lookup.tags.iter().copied());
+        let lease = self.client.config.tier.lease_of_all_changes()?;
+        let names = self.client.names.of_entry(lookup.key, lookup.tags.iter().copied());
         let seen = Some(SeenMarkers::unread(&names));
         Some(RemoteWrite { copy_use: CopyUse::Leased(lease), seen, ..RemoteWrite::default() })
     }
@@ -43,10 +43,10 @@ impl SecondTier {
             return Some(SeenMarkers::default());
         }
         let (names, loads): (Vec<_>, Vec<_>) = self.first_loads(names, &copies).unzip();
-        let markers = self.create(&names).await.ok()?.markers;
+        let markers = self.client.create(&names).await.ok()?.markers;
         // A read that returns a lease proves only that the changes before that read were reported. So the
         // lease comes from a second read, after the one of the markers.
-        let later_read = self.call(self.config.tier.read(None, &[])).await.ok()?;
+        let later_read = self.client.call(self.client.config.tier.read(None, &[])).await.ok()?;
         let lease = later_read.lease?.end();
         // This is condition 1 at the top of this file.
         let is_unreported = copies.iter().all(|near| near.lease().as_ref() == Some(&lease)) && all.hold();
@@ -72,7 +72,7 @@ impl SecondTier {
         }
         names.iter().filter_map(move |name| {
             // A copy knows the tags of its value without the prefix of a marker, see `add_unread`.
-            let aliases = [Some(name.as_str()), self.names.tag_of(name)];
+            let aliases = [Some(name.as_str()), self.client.names.tag_of(name)];
             let began =
                 aliases.into_iter().flatten().filter_map(|name| first.get(&SeenMarkers::hash(name))).min()?;
             Some((name.clone(), *began))

@@ -12,7 +12,6 @@ use crate::base::fault_injection::{PlantedBug, planted};
 use crate::base::ids::next_id;
 use crate::base::platform::Instant;
 use crate::base::sync::{Arc, PlainMutex};
-use crate::base::time::clock::Tick;
 use crate::base::time::sleep::{first_of, system_sleep};
 use crate::engine::Engine;
 use crate::invalidation::CacheInvalidation;
@@ -60,15 +59,19 @@ impl WriteList {
     pub(super) async fn open(&self, tier: &SecondTier, message: &CacheInvalidation) {
         let mut ids: Vec<_> = notices(message).filter_map(|(id, is_open)| is_open.then_some(id)).collect();
         let (Some(sender), false) = (&self.announcements.sender, ids.is_empty()) else { return };
-        let Some(stored) = tier.config.tier.open_writes() else { return };
+        let Some(stored) = tier.client.config.tier.open_writes() else { return };
         ids.sort_unstable();
         ids.dedup();
-        let _turn = if tier.is_local() { Some(self.changing.lock().await) } else { None };
+        let _turn = if tier.client.is_local() { Some(self.changing.lock().await) } else { None };
         let writes: Vec<_> =
             ids.into_iter().filter_map(|id| Some((id, sender.stored_targets(id)?))).collect();
         if !writes.is_empty() {
             drop(
-                tier.observe(Tick::of(&tier.clock), stored.open(&tier.names.writes(), &writes, sender.lease))
+                tier.client
+                    .observe(
+                        tier.client.now(),
+                        stored.open(&tier.client.names.writes(), &writes, sender.lease),
+                    )
                     .await,
             );
         }
@@ -80,18 +83,18 @@ impl WriteList {
         if ids.is_empty() {
             return;
         }
-        if tier.is_local() {
+        if tier.client.is_local() {
             let _turn = self.changing.lock().await;
             return self.remove(tier, ids).await;
         }
         // The write is final already, so its caller does not wait for this round trip.
         let own = Arc::clone(tier);
-        tier.worker().spawn(tier.unsent.count_erasure(async move { own.writes.remove(&own, ids).await }));
+        tier.client.erase_in_background(async move { own.writes.remove(&own, ids).await });
     }
 
     async fn remove(&self, tier: &SecondTier, ids: Vec<u64>) {
-        let Some(stored) = tier.config.tier.open_writes() else { return };
-        if tier.call(stored.close(&tier.names.writes(), &ids)).await.is_err() {
+        let Some(stored) = tier.client.config.tier.open_writes() else { return };
+        if tier.client.call(stored.close(&tier.client.names.writes(), &ids)).await.is_err() {
             self.unclosed.lock().extend(ids);
         }
     }
@@ -116,7 +119,7 @@ impl WriteList {
     #[inline]
     pub(super) async fn is_current(&self, tier: &SecondTier, engine: &Engine) -> bool {
         self.lease.is_valid()
-            || tier.config.tier.open_writes().is_none()
+            || tier.client.config.tier.open_writes().is_none()
             || planted(PlantedBug::TierIsUsedBeforeItsList)
             || Box::pin(self.read_now(tier, engine)).await
     }
@@ -124,8 +127,8 @@ impl WriteList {
     async fn read_now(&self, tier: &SecondTier, engine: &Engine) -> bool {
         let turn = self.reading.try_lock();
         // On a local tier, the holder may be this very thread: a repair drops values, whose code may load.
-        if turn.is_err() && !tier.is_local() {
-            first_of(self.reading.lock(), system_sleep(tier.config.timeout)).await;
+        if turn.is_err() && !tier.client.is_local() {
+            first_of(self.reading.lock(), system_sleep(tier.client.config.timeout)).await;
             return self.lease.is_valid();
         }
         Self::read(tier).await.map(|listed| self.follow(tier, engine, listed)).is_ok()
@@ -133,10 +136,10 @@ impl WriteList {
 
     async fn read(tier: &SecondTier) -> CacheResult<Listed> {
         let (began, since) = (Instant::now(), next_id());
-        let writes = match tier.config.tier.open_writes() {
+        let writes = match tier.client.config.tier.open_writes() {
             None => Vec::new(),
             // Its values stay usable without these files.
-            Some(stored) if tier.is_local() => Self::read_from(tier, stored).await.unwrap_or_default(),
+            Some(stored) if tier.client.is_local() => Self::read_from(tier, stored).await.unwrap_or_default(),
             Some(stored) => Self::read_from(tier, stored).await?,
         };
         Ok(Listed { began, since, writes })
@@ -146,9 +149,9 @@ impl WriteList {
     async fn read_from(tier: &SecondTier, stored: &dyn OpenWrites) -> CacheResult<Vec<(StoredWrite, bool)>> {
         /// These files say nothing about the health of a local tier.
         async fn call<T>(tier: &SecondTier, call: impl Future<Output = CacheResult<T>>) -> CacheResult<T> {
-            if tier.is_local() { call.await } else { tier.call(call).await }
+            if tier.client.is_local() { call.await } else { tier.client.call(call).await }
         }
-        let name = tier.names.writes();
+        let name = tier.client.names.writes();
         let writes = call(tier, stored.list(&name)).await?;
         if writes.is_empty() {
             return Ok(Vec::new());
@@ -178,7 +181,11 @@ impl WriteList {
         if engine.checker().is_some() {
             *listed.lock() = open.into_iter().flat_map(|(_, targets)| targets).collect();
         }
-        let calls = if tier.is_local() { Duration::ZERO } else { tier.config.timeout.saturating_mul(2) };
+        let calls = if tier.client.is_local() {
+            Duration::ZERO
+        } else {
+            tier.client.config.timeout.saturating_mul(2)
+        };
         self.lease.renew(began, MAX_AGE.saturating_add(calls));
     }
 
@@ -187,10 +194,13 @@ impl WriteList {
     /// The list comes first. A write that it lacks has changed its markers, and the read reports those.
     pub(super) async fn catch_up(&self, tier: &SecondTier, engine: &Engine) -> CacheResult<TierRead> {
         let stored =
-            tier.config.tier.open_writes().filter(|_| !planted(PlantedBug::CatchUpIgnoresOpenWrites));
+            tier.client.config.tier.open_writes().filter(|_| !planted(PlantedBug::CatchUpIgnoresOpenWrites));
         let Some(stored) = stored else { return tier.read_for_catch_up().await };
         let found = &self.announcements.found;
-        let listed = tier.call(stored.list_and_read(&tier.names.writes(), &[tier.names.all()])).await;
+        let listed = tier
+            .client
+            .call(stored.list_and_read(&tier.client.names.writes(), &[tier.client.names.all()]))
+            .await;
         let (mut writes, read) = listed.inspect_err(|_| found.become_blind())?;
         writes.retain(|(id, _)| !self.announcements.is_own(*id));
         let open: Vec<_> = writes.iter().map(|(id, stored)| (*id, read_targets(stored))).collect();
@@ -209,7 +219,7 @@ fn notices(message: &CacheInvalidation) -> impl Iterator<Item = (u64, bool)> {
 
 impl ListKeeper for Arc<SecondTier> {
     fn is_local(&self) -> bool {
-        SecondTier::is_local(self)
+        self.client.is_local()
     }
 
     fn change_now(&self, message: &CacheInvalidation) -> bool {
@@ -217,6 +227,6 @@ impl ListKeeper for Arc<SecondTier> {
     }
 
     fn has_failed(&self) -> bool {
-        self.breaker.lock().has_last_call_failed()
+        self.client.has_last_call_failed()
     }
 }

@@ -106,7 +106,7 @@ mod tests {
         assert!(breaker.lets_pass(at(1160)));
         breaker.succeeded();
         assert!(!breaker.is_open());
-        assert_eq!(breaker.openings().0, 1);
+        assert_eq!(breaker.openings().count, 1);
         assert!(breaker.lets_pass(at(1161)));
     }
 

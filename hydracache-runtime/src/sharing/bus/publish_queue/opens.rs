@@ -72,8 +72,7 @@ impl PublishQueue {
     /// longer at the moment.
     pub(crate) fn ticket_of_open(&self, number: u64, timeout: Duration) -> Option<Ticket> {
         let mut state = self.state.lock();
-        if number <= state.confirmed || state.broken.is_some() || state.opens.are_slower_than(timeout)
-        {
+        if number <= state.confirmed || state.broken.is_some() || state.opens.are_slower_than(timeout) {
             return None;
         }
         let ticket = state.queue.iter_mut().find(|queued| queued.message.sequence() >= number)?.ticket();

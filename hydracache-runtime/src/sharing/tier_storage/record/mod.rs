@@ -1,5 +1,5 @@
-//! The bytes under the name of a value: the value with its markers, or the load lock of a process that is loading
-//! it.
+//! The bytes under the name of a value: the value with its markers, or the load lock of a process that is
+//! loading it.
 //!
 //! Both begin with a [`Token`], a letter and a random number. It names this record among all that the name
 //! ever had, so a process can replace exactly the record that it has seen.

@@ -5,9 +5,11 @@
 
 use std::mem;
 
-use super::SecondTier;
+use crate::base::sync::{Arc, PlainMutex};
 use crate::base::time::sleep::{first_of, system_sleep};
 use crate::invalidation::CacheInvalidation;
+use crate::sharing::tier_protocol::client::TierClient;
+use crate::sharing::tier_protocol::overwrite::Overwrites;
 
 /// A server gets the changes of this many targets in one piece anyway.
 const FEW_TARGETS: u64 = 16;
@@ -15,17 +17,27 @@ const FEW_TARGETS: u64 = 16;
 /// More markers than the publish queue has before a flush replaces them.
 const MAX_MARKERS: usize = 400_000;
 
-impl SecondTier {
+pub(super) struct LargeWrites {
+    client: Arc<TierClient>,
+    /// The markers that must change in one step before the next invalidation.
+    waiting: PlainMutex<Vec<String>>,
+}
+
+impl LargeWrites {
+    pub(super) fn new(client: Arc<TierClient>) -> Self {
+        Self { client, waiting: PlainMutex::default() }
+    }
+
     /// Remembers the markers of a large write for the atomic step. Call it before the write is queued, so
     /// that the step comes before its first part.
-    pub(super) fn note_large_write(&self, write: &CacheInvalidation) {
-        let most_in_one_piece = if self.config.tier.is_local() { 1 } else { FEW_TARGETS };
+    pub(super) fn note(&self, write: &CacheInvalidation, overwrites: &Overwrites) {
+        let most_in_one_piece = if self.client.is_local() { 1 } else { FEW_TARGETS };
         if write.count() <= most_in_one_piece {
             return;
         }
-        let mut markers = self.names.of_invalidation(write);
-        self.leave_to_overwrites(&mut markers);
-        let mut waiting = self.large_writes.lock();
+        let mut markers = self.client.names.of_invalidation(write);
+        overwrites.leave_out_expected(&mut markers);
+        let mut waiting = self.waiting.lock();
         if waiting.len() + markers.len() <= MAX_MARKERS {
             waiting.extend(markers);
         }
@@ -35,13 +47,18 @@ impl SecondTier {
     ///
     /// The caller gives those another attempt only if the tier is down. So a step that is too large for the
     /// tier cannot stop all invalidations.
-    pub(super) async fn change_large_writes(&self) -> Vec<String> {
-        let markers = mem::take(&mut *self.large_writes.lock());
+    pub(super) async fn change_at_once(&self) -> Vec<String> {
+        let markers = mem::take(&mut *self.waiting.lock());
         if markers.is_empty() {
             return markers;
         }
-        let change = self.config.tier.change_at_once(&markers, self.config.marker_ttl());
-        let changed = first_of(change, system_sleep(self.config.timeout)).await;
+        let change = self.client.config.tier.change_at_once(&markers, self.client.config.marker_ttl());
+        let changed = first_of(change, system_sleep(self.client.config.timeout)).await;
         if matches!(changed, Some(Ok(()))) { Vec::new() } else { markers }
+    }
+
+    /// Repeats the step for these markers before the next invalidation.
+    pub(super) fn try_again(&self, markers: Vec<String>) {
+        self.waiting.lock().extend(markers);
     }
 }

@@ -8,16 +8,16 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures_util::future::{join_all, try_join_all};
 
-use super::SecondTier;
-use super::overwrite::KeyChange;
+use super::Invalidator;
 use crate::base::error::CacheResult;
 use crate::base::time::clock::nanos;
 use crate::invalidation::CacheInvalidation;
 use crate::lease::Marker;
+use crate::sharing::tier_protocol::overwrite::KeyChange;
 use crate::sharing::tier_storage::{History, Record, Token, Value};
 
 /// In place of [`History::replaced_body`], for such a value.
-pub(super) const EXPIRED: u64 = u64::MAX;
+pub(in crate::sharing::tier_protocol) const EXPIRED: u64 = u64::MAX;
 
 /// A margin in nanoseconds, because a server rounds the time that a value has left to milliseconds.
 const ROUNDING: u64 = 2_000_000;
@@ -32,7 +32,7 @@ struct Expiring {
     payload: Bytes,
 }
 
-impl SecondTier {
+impl Invalidator {
     /// Keeps the values of the keys that `message` expires. The markers that this has changed are taken out
     /// of `markers`, because a second change would end the kept values.
     pub(super) async fn keep_expired(&self, message: &CacheInvalidation, markers: &mut Vec<String>) {
@@ -40,11 +40,11 @@ impl SecondTier {
         let mut expiring = Vec::new();
         for one in all {
             let CacheInvalidation::Expire(key) = one else { continue };
-            let own: Vec<_> = self.names.of_key(key).collect();
+            let own: Vec<_> = self.client.names.of_key(key).collect();
             // If the same message also removes the key, its value must not stay.
             let is_removed = all.iter().any(|other| {
                 matches!(other, CacheInvalidation::Key(_))
-                    && self.names.of_invalidation(other).iter().any(|marker| own.contains(marker))
+                    && self.client.names.of_invalidation(other).iter().any(|marker| own.contains(marker))
             });
             if !is_removed {
                 expiring.push(self.expire(key, own));
@@ -60,13 +60,13 @@ impl SecondTier {
     /// Returns `own` if that change is done. After `None`, the caller changes the markers as usual, which
     /// ends the values.
     async fn expire(&self, key: &str, own: Vec<String>) -> Option<Vec<String>> {
-        let names = self.names_in_all_builds(&self.known_types().await, key);
+        let names = self.value_names.in_all_builds(&self.types.known().await, key);
         let found =
             try_join_all(names.into_iter().map(|name| self.read_expiring(name, &own[0]))).await.ok()?;
         let all: Vec<_> = found.into_iter().flatten().collect();
         let before = all.first()?.markers.clone();
         let mut after = before.clone();
-        if self.change_key_from(key, &mut after).await != KeyChange::Alone {
+        if self.overwrites.change_key_from(key, &mut after).await != KeyChange::Alone {
             return None;
         }
         for mut value in all {
@@ -83,7 +83,8 @@ impl SecondTier {
 
     /// The value under a name, if it has a stale window and the current marker `of_key`.
     async fn read_expiring(&self, name: String, of_key: &String) -> CacheResult<Option<Expiring>> {
-        let read = self.call(self.config.tier.read(Some(&name), std::slice::from_ref(of_key))).await?;
+        let read =
+            self.client.call(self.client.config.tier.read(Some(&name), std::slice::from_ref(of_key))).await?;
         let Some((stored, left)) = read.value else { return Ok(None) };
         let Some(Record::Value(Value { history: Some(history), markers, payload })) = Record::read(&stored)
         else {
@@ -103,8 +104,8 @@ impl SecondTier {
         let age = history.kept_for.saturating_sub(nanos(left).saturating_add(ROUNDING));
         history.fresh_for = history.fresh_for.min(age);
         history.replaced_body = EXPIRED;
-        let record = history.write(&markers, &payload, self.config.compress_from);
+        let record = history.write(&markers, &payload, self.client.config.compress_from);
         // If this fails, only the stale value is lost: the markers are changed.
-        drop(self.replace(&name, &token, Some((record, left))).await);
+        drop(self.client.replace(&name, &token, Some((record, left))).await);
     }
 }
