@@ -23,7 +23,7 @@ use crate::sharing::tier_storage::{Names, Record, TierRead, Token, Value};
 /// The first term in the note of a `put` on a handle. It sorts before all others, and no release asks for it.
 pub(in crate::sharing::tier_protocol) const OF_PUT: [u8; 8] = [0; 8];
 
-/// What the common name of a key holds for a self.reader.
+/// What the common name of a key holds for a reader.
 pub(in crate::sharing::tier_protocol) enum Common {
     /// The valid value of a `put`.
     Put(Box<FoundInTier>, CommonRecord),
