@@ -173,7 +173,7 @@ impl RedisServer {
             let connection = Client::open(to)?.get_multiplexed_async_connection_with_config(&config).await?;
             return Ok(Opened { connection, task, has_resp3, takes_info: true });
         };
-        let stream = self.certificates.connect((host, *port), alias.unwrap_or(host), *insecure).await;
+        let stream = self.certificates.connect(host, *port, alias.unwrap_or(host), *insecure).await;
         let stream = stream.map_err(io::Error::other)?;
         let (connection, run) =
             MultiplexedConnection::new_with_config(to.redis_settings(), stream, config).await?;
@@ -211,7 +211,7 @@ fn moved(from: ConnectionInfo, to: &str) -> Result<ConnectionInfo, String> {
     Ok(at(from, host, port))
 }
 
-/// The same settings for another address.
+/// The settings of `like` for another address.
 pub(super) fn at(like: ConnectionInfo, host: String, port: u16) -> ConnectionInfo {
     let address = match like.addr().clone() {
         ConnectionAddr::TcpTls { insecure, tls_params, .. } => {

@@ -149,7 +149,7 @@ impl DiskTier {
         Self { max_bytes, ..self }
     }
 
-    /// The same settings for another folder.
+    /// A tier with these settings in another folder.
     pub(crate) fn moved_to(&self, folder: &Path) -> Self {
         Self::open(folder).max_bytes(self.max_bytes)
     }
@@ -159,7 +159,7 @@ impl DiskTier {
     }
 }
 
-/// The same settings, for another cache.
+/// A clone has the folder and the settings of this tier, and can serve another cache.
 impl Clone for DiskTier {
     fn clone(&self) -> Self {
         self.moved_to(&self.path)
@@ -285,7 +285,7 @@ impl Tier for DiskTier {
     async fn sync(&self) -> CacheResult<()> {
         let folder = Arc::clone(self.folder()?);
         let sync = move || folder.problems.reported(folder.sync());
-        // The thread that asks also renews claims, so it must not wait for a slow disk.
+        // The thread that asks also renews load locks, so it must not wait for a slow disk.
         match tokio::runtime::Handle::try_current() {
             Ok(runtime) => runtime.spawn_blocking(sync).await.unwrap_or_else(|error| {
                 Err(Error::caused_by("the disk tier could not sync its markers", error))
