@@ -49,9 +49,12 @@ pub(crate) fn is_served(engine: &Engine, Suspect { key, entry, is_remote, .. }: 
     // A value of another process need not be in the store, so the store cannot tell. Such a value holds
     // until it expires, or until its tags or its key are invalidated.
     if *is_remote {
-        let written =
-            engine.version_table().version(Kind::Key, &without_version(key.as_str())).last_invalidated();
-        return engine.may_answer()
+        let written = engine
+            .tracker()
+            .version_table()
+            .version(Kind::Key, &without_version(key.as_str()))
+            .last_invalidated();
+        return engine.leases.may_answer()
             && entry.is_usable(engine.now())
             && engine.validity.is_valid(entry)
             && written <= entry.stamp;
@@ -79,7 +82,7 @@ pub(crate) fn has_open_write(engine: &Engine, key: &str, entry: &Entry) -> bool 
 
 /// Whether a pending target, or one that another process has announced, reaches the entry.
 fn is_awaiting_invalidation(engine: &Engine, key: &str, entry: &Entry) -> bool {
-    let reaches = |cache: &Engine| cache.is_pending(key, entry) || is_announced(cache, key, entry);
+    let reaches = |cache: &Engine| cache.delayer().is_pending(key, entry) || is_announced(cache, key, entry);
     let has_read_others = entry.dependencies().is_some_and(|all| all.others().next().is_some());
     reaches(engine)
         || (has_read_others && all_engines().any(|cache| concerns(&cache, engine, entry) && reaches(&cache)))
@@ -91,7 +94,7 @@ fn concerns(engine: &Engine, home: &Engine, entry: &Entry) -> bool {
     if engine.id() == home.id() {
         return true;
     }
-    let Some(table) = engine.known_version_table() else { return false };
+    let Some(table) = engine.tracker().known_version_table() else { return false };
     let Some(dependencies) = entry.dependencies() else { return false };
     dependencies.others().any(|other| Arc::ptr_eq(other, table))
 }

@@ -7,9 +7,11 @@ use serde::Serialize;
 use super::HydraCache;
 use crate::base::error::CacheResult;
 use crate::base::platform::MaybeSend;
+use crate::base::sync::Arc;
 use crate::cache::builder::LocalBuilder;
 use crate::cache::key_ops::{LoadRequest, view};
 use crate::cache::typed::TypedCache;
+use crate::engine::Engine;
 use crate::engine::Initiator;
 use crate::entry::options::CacheOptions;
 use crate::entry::value::{CacheValue, ValueFormat};
@@ -198,12 +200,18 @@ impl HydraCache {
     #[track_caller]
     #[doc(alias = "clear", alias = "invalidate_all")]
     pub fn flush(&self) -> WriteReceipt {
-        self.engine.invalidate_and_publish(&CacheInvalidation::Flush, Initiator::here())
+        self.engine.writer().invalidate_and_publish(&CacheInvalidation::Flush, Initiator::here())
     }
 
     /// The counters of this cache, including those of annotated functions that use it.
     #[doc(alias = "hit_ratio", alias = "metrics")]
     pub fn stats(&self) -> CacheStats {
-        self.engine.stats()
+        self.engine.inspector().stats()
+    }
+}
+
+impl HydraCache {
+    pub(crate) fn of(engine: Arc<Engine>) -> Self {
+        Self { listed_in: engine.attachments.get_or_init(Default::default), engine }
     }
 }

@@ -54,15 +54,15 @@ impl HydraCache {
     /// ```
     #[doc(alias = "eviction_listener")]
     pub fn on_mutation(&self, listener: impl FnMut(&CacheEvent) + Send + 'static) -> ListenerHandle {
-        self.engine.listen(Filter::mutations(), listener)
+        self.engine.reporter().listen(Filter::mutations(), listener)
     }
 
     /// Calls `listener` for every event, on its own thread, until the handle is dropped.
     pub fn add_listener(&self, listener: impl EventListener) -> ListenerHandle {
-        self.engine.listen(Filter::all(), listener)
+        self.engine.reporter().listen(Filter::all(), listener)
     }
 
     pub(crate) fn events(&self, filter: Filter) -> CacheEvents {
-        self.engine.subscribe(filter)
+        self.engine.reporter().subscribe(filter)
     }
 }

@@ -40,7 +40,7 @@ impl HydraCache {
     /// The counters and the content of the cache. Visits every entry: O(entries).
     #[doc(alias = "entry_count", alias = "len")]
     pub async fn diagnostics(&self) -> CacheDiagnostics {
-        self.engine.diagnostics()
+        self.engine.inspector().diagnostics()
     }
 
     /// Removes all expired and invalidated entries now. Returns their number. O(entries + tags).
@@ -49,6 +49,6 @@ impl HydraCache {
     /// states that a running recursion may still use stay.
     #[doc(alias = "run_pending_tasks")]
     pub fn sweep(&self) -> u64 {
-        self.engine.sweep()
+        self.engine.sweeper().sweep()
     }
 }

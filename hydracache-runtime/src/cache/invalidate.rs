@@ -31,7 +31,7 @@ impl HydraCache {
         for tag in tags {
             all.extend(targets_of_tag(tag.as_ref()));
         }
-        self.engine.invalidate_all(&all, Initiator::here())
+        self.engine.writer().invalidate_all(&all, Initiator::here())
     }
 
     /// Invalidates every entry of the typed view of `namespace`, in constant time.
@@ -43,7 +43,7 @@ impl HydraCache {
     pub fn invalidate_namespace(&self, namespace: impl AsRef<str>) -> WriteReceipt {
         let mut escaped = KeyBuf::new();
         escaped.push_segment(namespace.as_ref());
-        self.engine.clear(escaped.as_str(), Initiator::here())
+        self.engine.writer().clear(escaped.as_str(), Initiator::here())
     }
 
     /// Removes every key that begins with the segments of `prefix`. Returns the number of removed entries.
@@ -61,7 +61,9 @@ impl HydraCache {
     pub(crate) fn invalidate_prefix_by(&self, prefix: &str, by: Initiator<'_>) -> WriteReceipt<u64> {
         // A `:` at the end is removed, so that a prefix has one form in a frame.
         let prefix = whole_segments(prefix);
-        let remove = || Ok(self.engine.invalidate_prefix(prefix, by));
-        self.engine.write(WriteKind::SourceChanged, remove, || CacheInvalidation::Prefix(prefix.to_owned()))
+        let remove = || Ok(self.engine.writer().invalidate_prefix(prefix, by));
+        self.engine
+            .writer()
+            .write(WriteKind::SourceChanged, remove, || CacheInvalidation::Prefix(prefix.to_owned()))
     }
 }

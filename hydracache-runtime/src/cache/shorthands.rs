@@ -69,6 +69,6 @@ impl HydraCache {
     /// As [`on_mutation`](Self::on_mutation), for reads and loads. Requires
     /// [`enable_access_events`](crate::LocalBuilder::enable_access_events).
     pub fn on_access(&self, listener: impl FnMut(&CacheEvent) + Send + 'static) -> ListenerHandle {
-        self.engine.listen(Filter::access(), listener)
+        self.engine.reporter().listen(Filter::access(), listener)
     }
 }

@@ -93,7 +93,7 @@ impl WriteIntent {
     /// Closes the intent without a write. The cached value stays.
     pub fn cancel(mut self) {
         if let Some(intent) = self.intent.take() {
-            self.cache.engine.cancel_intent(&intent);
+            self.cache.engine.writer().cancel_intent(&intent);
         }
     }
 }
@@ -102,7 +102,7 @@ impl Drop for WriteIntent {
     fn drop(&mut self) {
         if let Some(intent) = self.intent.take() {
             // Nobody has said how the write ended. It may have happened, or may still happen.
-            self.cache.engine.give_up_in_doubt(&intent, InDoubtWrite::Failed).fire();
+            self.cache.engine.writer().give_up_in_doubt(&intent, InDoubtWrite::Failed).fire();
         }
     }
 }

@@ -5,7 +5,7 @@ use std::any::type_name;
 use super::connection::connection_types::ConnectionType;
 use super::connection::transaction::TransactionState;
 use super::connection::undecided::{Undecided, report_pipelined_read};
-use super::reads::warnings::{report_connection};
+use super::reads::warnings::report_connection;
 use crate::functions::descriptors::call_site::CallSite;
 use crate::key::variant_of;
 

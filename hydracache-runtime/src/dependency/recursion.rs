@@ -127,7 +127,7 @@ impl<V: Clone, S: Default> Recursions<V, S> {
     }
 
     /// Keeps a value, and drops the oldest ones above the weight `limit`, or above the number `most`.
-    pub(crate) fn keep(&self, key: &StoreKey, value: V, weight: u64, (limit, most): (u64, usize)) {
+    pub(crate) fn keep(&self, key: &StoreKey, value: V, weight: u64, limit: u64, most: usize) {
         // This is declared before the guard, so that the values are dropped after the lock. That runs user
         // code.
         let mut dropped = Vec::new();

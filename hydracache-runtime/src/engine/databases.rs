@@ -28,28 +28,29 @@ fn namespace_of(key: &str) -> &str {
     key.split_once(':').map_or(key, |(namespace, _)| namespace)
 }
 
-impl Engine {
+/// Which functions of one cache have met two databases.
+#[derive(Clone, Copy)]
+pub(crate) struct Databases<'a> {
+    pub(in crate::engine) engine: &'a Engine,
+}
+
+impl Databases<'_> {
     /// Whether the function of a key or a namespace has met two databases under one key.
-    pub(crate) fn mixes_databases(&self, key: &str) -> bool {
-        let MixedFunctions { exist, namespaces } = &self.mixed_functions;
+    pub(crate) fn are_mixed(self, key: &str) -> bool {
+        let MixedFunctions { exist, namespaces } = &self.engine.mixed_functions;
         exist.load(Ordering::Acquire) && namespaces.lock().contains(namespace_of(key))
     }
 
     /// Marks and reports the function of `stored` as mixed, if that entry is not of `database`.
-    pub(crate) fn compare_databases(
-        &self,
-        database: Database,
-        stored: &Entry,
-        counters: Option<&Arc<Counters>>,
-    ) {
+    pub(crate) fn compare(self, database: Database, stored: &Entry, counters: Option<&Arc<Counters>>) {
         if !stored.database().is_some_and(|other| other.differs_from(database)) {
             return;
         }
         let namespace = stored.tags.namespace_name();
-        self.mixed_functions.namespaces.lock().insert(namespace.into());
-        self.mixed_functions.exist.store(true, Ordering::Release);
+        self.engine.mixed_functions.namespaces.lock().insert(namespace.into());
+        self.engine.mixed_functions.exist.store(true, Ordering::Release);
         let why = "one key was used with the pools of two databases or roles";
-        self.report_problem(counters, namespace, ProblemKind::TwoDatabases, &why);
+        self.engine.reporter().report_problem(counters, namespace, ProblemKind::TwoDatabases, &why);
     }
 }
 
@@ -57,7 +58,7 @@ impl Claim {
     /// Whether the database of the call allows it to use `entry`.
     #[inline]
     pub(crate) fn has_database_of(&self, entry: &Entry) -> bool {
-        entry.is_for(self.settings.database)
+        entry.is_for(self.options.settings.database)
     }
 
     /// The valid entry of the key, unless it belongs to another database. See [`Engine::peek_valid`].
@@ -72,16 +73,16 @@ impl Claim {
     /// before it takes their value, and before it gives them its own.
     #[inline]
     pub(crate) fn compare_databases(&self) {
-        if let Some(database) = self.settings.database
+        if let Some(database) = self.options.settings.database
             && let Some(stored) = self.engine.memory.peek(self.key.as_ref())
         {
-            self.engine.compare_databases(database, &stored, self.counters.as_ref());
+            self.engine.databases().compare(database, &stored, self.counters.as_ref());
         }
     }
 
     /// Whether the call may exchange values with other processes.
     pub(crate) fn may_share(&self) -> bool {
         self.compare_databases();
-        !self.engine.mixes_databases(self.key.as_str())
+        !self.engine.databases().are_mixed(self.key.as_str())
     }
 }

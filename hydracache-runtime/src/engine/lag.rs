@@ -66,10 +66,10 @@ pub fn choose_source<T>(primary: T, replica: T) -> T {
 /// Reports a [`choose_source`] inside a load that has no lag. Outside a load, the call is no mistake.
 fn warn_without_lag(place: &'static Location<'static>) {
     if let Some(load) = frame::parent()
-        && load.settings.lag == 0
+        && load.options.settings.lag == 0
     {
         report!(
-            load.engine.profile(load.counters.as_ref()).problems,
+            load.engine.tally.profile(load.counters.as_ref()).problems,
             ProblemKind::SourceWithoutLag,
             load.tags.namespace_name(),
             "`choose_source` at {place} runs inside a load without a `lag`, so it returns the primary"
@@ -79,13 +79,17 @@ fn warn_without_lag(place: &'static Location<'static>) {
 
 /// The lag of one load.
 #[derive(Debug)]
-pub(crate) struct LagWindow {
+pub(crate) struct Lag {
     clock: Arc<dyn Clock>,
     began: Tick,
-    lag: u64,
+    length: u64,
 }
 
-impl LagWindow {
+impl Lag {
+    fn new(engine: &Engine, length: u64, began: Tick) -> Self {
+        Self { clock: Arc::clone(&engine.config.clock), began, length }
+    }
+
     /// The end of a value that may lack these changes. `None` if the source had them all when the load began.
     fn end(&self, changes: &mut dyn Iterator<Item = Changed>) -> Option<Tick> {
         changes.filter_map(|changed| self.end_by_name(changed)).min()
@@ -97,7 +101,7 @@ impl LagWindow {
             && let Some(end) = self.shown_at(previous)
         {
             // Both known changes are recent, see `PARTS_OF_LAG`.
-            let short_end = self.began.plus(self.lag.div_ceil(PARTS_OF_LAG));
+            let short_end = self.began.plus(self.length.div_ceil(PARTS_OF_LAG));
             return Some(end.min(short_end));
         }
         self.shown_at(changed.latest)
@@ -105,7 +109,7 @@ impl LagWindow {
 
     /// When the source shows a change at the latest. `None` if it did so when the load began.
     fn shown_at(&self, change: Tick) -> Option<Tick> {
-        let shown = change.plus(self.lag);
+        let shown = change.plus(self.length);
         if shown > self.began { Some(shown) } else { None }
     }
 
@@ -129,107 +133,114 @@ impl LagWindow {
         let age = nanos(marker.age()?);
         let now = Tick::of(&*self.clock);
         // The lag is added first, because the marker may be older than the start of the clock.
-        let shown = now.plus(self.lag).minus(age);
+        let shown = now.plus(self.length).minus(age);
         if shown > self.began { Some(now.minus(age)) } else { None }
     }
 }
 
-impl Claim {
+/// A load whose source may lag.
+#[derive(Clone, Copy)]
+pub(crate) struct LaggingLoad<'a> {
+    pub(in crate::engine) claim: &'a Claim,
+}
+
+impl LaggingLoad<'_> {
     /// Prepares [`choose_source`] for a load with a lag. Call it after the load has taken its read stamp:
     /// then the load either sees the time of a change here, or is discarded by that change.
     ///
     /// `changed` is a further time at which the source may have changed. `awaits_markers` says that
     /// [`record_markers`](Self::record_markers) will tell what the second tier knows.
     #[cold]
-    pub(crate) fn prepare_choice(&self, tags: &EntryTags, changed: Option<Tick>, awaits_markers: bool) {
-        let changes = self.engine.changes_of(self.key.as_str(), tags, awaits_markers);
+    pub(crate) fn prepare_choice(self, tags: &EntryTags, changed: Option<Tick>, awaits_markers: bool) {
+        let changes = changes_of(&self.claim.engine, self.claim.key.as_str(), tags, awaits_markers);
         let latest = changes.map(|one| one.latest).max().max(changed);
-        let unsettled_until = latest.map_or(Tick::ALWAYS, |latest| latest.plus(self.settings.lag));
-        let start = self.engine.version_table().recent_changes().start();
-        let of_start = start.map_or(Tick::ALWAYS, |start| start.latest.plus(self.settings.lag));
+        let unsettled_until =
+            latest.map_or(Tick::ALWAYS, |latest| latest.plus(self.claim.options.settings.lag));
+        let start = self.claim.engine.tracker().version_table().recent_changes().start();
+        let of_start = start.map_or(Tick::ALWAYS, |start| start.latest.plus(self.claim.options.settings.lag));
         let choice = SourceChoice::new(
-            Arc::clone(&self.engine.config.clock),
-            (unsettled_until, of_start),
+            Arc::clone(&self.claim.engine.config.clock),
+            unsettled_until,
+            of_start,
             awaits_markers,
         );
-        let _ = self.rare_or_new().choice.set(Arc::new(choice));
-    }
-
-    /// `None` for a load without a lag.
-    #[inline]
-    pub(crate) fn choice(&self) -> Option<&Arc<SourceChoice>> {
-        self.rare()?.choice.get()
+        self.claim.set_choice(choice);
     }
 
     /// Tells [`choose_source`] the markers before the load. Only a marker that an invalidation has made
     /// counts. If created ones counted too, each new key would be read from the primary.
-    pub(crate) fn record_markers(&self, seen: Option<&SeenMarkers>) {
-        let Some(choice) = self.choice() else { return };
-        let Some(window) = self.lag_window() else { return };
+    pub(crate) fn record_markers(self, seen: Option<&SeenMarkers>) {
+        let Some(choice) = self.claim.choice() else { return };
+        let Some(lag) = self.lag() else { return };
         let Some(seen) = seen else { return };
-        let latest =
-            seen.markers().filter(Marker::is_change).filter_map(|marker| window.time_of(marker)).max();
-        choice.record_markers(latest.map_or(Tick::ALWAYS, |latest| latest.plus(window.lag)));
+        let latest = seen.markers().filter(Marker::is_change).filter_map(|marker| lag.time_of(marker)).max();
+        choice.record_markers(latest.map_or(Tick::ALWAYS, |latest| latest.plus(lag.length)));
     }
 
     /// `None` if the load has no lag, or has read only the primary.
-    pub(crate) fn lag_window(&self) -> Option<LagWindow> {
-        if self.choice()?.took_only_primary() {
+    pub(crate) fn lag(self) -> Option<Lag> {
+        if self.claim.choice()?.took_only_primary() {
             return None;
         }
-        Some(self.engine.lag_window(self.settings.lag, self.read_stamp.at))
+        Some(Lag::new(&self.claim.engine, self.claim.options.settings.lag, self.claim.read_stamp.at))
     }
 
     /// The end of the outcome of the load, if it is provisional. `seen` are the markers before the load.
-    pub(crate) fn provisional_until(&self, spec: &EntrySpec, seen: Option<&SeenMarkers>) -> Option<Tick> {
-        let choice = self.choice()?;
-        let window = self.lag_window()?;
+    pub(crate) fn provisional_until(self, spec: &EntrySpec, seen: Option<&SeenMarkers>) -> Option<Tick> {
+        let choice = self.claim.choice()?;
+        let lag = self.lag()?;
         let by_own_markers = match seen {
-            Some(seen) => window.end_by_markers(seen.markers()),
+            Some(seen) => lag.end_by_markers(seen.markers()),
             // Without its markers, another process may have changed the key just before the load.
-            None if self.engine.uses_second_tier() => Some(window.began.plus(window.lag)),
+            None if self.claim.engine.uses_second_tier() => Some(lag.began.plus(lag.length)),
             None => None,
         };
-        let by_changes = self.engine.end_by_changes(self.key.as_str(), spec, window.began, seen.is_some());
+        let by_changes =
+            end_by_changes(&self.claim.engine, self.claim.key.as_str(), spec, lag.began, seen.is_some());
         let unsettled_until = choice.unsettled_until();
-        let by_choice = if unsettled_until > window.began { Some(unsettled_until) } else { None };
+        let by_choice = if unsettled_until > lag.began { Some(unsettled_until) } else { None };
         let inner =
             spec.dependencies.iter().flat_map(|all| all.all_copies()).filter_map(|near| near.markers.get());
-        let by_inner_markers = window.end_by_markers(inner.flat_map(SeenMarkers::markers));
+        let by_inner_markers = lag.end_by_markers(inner.flat_map(SeenMarkers::markers));
         [by_changes, by_choice, by_own_markers, by_inner_markers].into_iter().flatten().min()
     }
 }
 
-impl Engine {
-    /// The end of a value whose source was read after `began`, if it is provisional by the changes that have
-    /// reached this process.
-    pub(crate) fn provisional_until(&self, key: &str, spec: &EntrySpec, began: Tick) -> Option<Tick> {
-        self.end_by_changes(key, spec, began, false)
-    }
+/// The end of a value whose source was read after `began`, if it is provisional by the changes that have
+/// reached this process.
+pub(crate) fn provisional_until(engine: &Engine, key: &str, spec: &EntrySpec, began: Tick) -> Option<Tick> {
+    end_by_changes(engine, key, spec, began, false)
+}
 
-    /// The end of a value by the recorded changes of its key, its tags and its dependencies.
-    ///
-    /// `has_markers` says that the caller also asks the markers of the second tier, which know the time
-    /// before this process.
-    fn end_by_changes(&self, key: &str, spec: &EntrySpec, began: Tick, has_markers: bool) -> Option<Tick> {
-        if spec.settings.lag == 0 {
-            return None;
-        }
-        let window = self.lag_window(spec.settings.lag, began);
-        let inner = spec.dependencies.iter().flat_map(|all| all.changes(has_markers));
-        window.end(&mut self.changes_of(key, &spec.tags, has_markers).chain(inner))
+/// The end of a value by the recorded changes of its key, its tags and its dependencies.
+///
+/// `has_markers` says that the caller also asks the markers of the second tier, which know the time
+/// before this process.
+fn end_by_changes(
+    engine: &Engine,
+    key: &str,
+    spec: &EntrySpec,
+    began: Tick,
+    has_markers: bool,
+) -> Option<Tick> {
+    if spec.settings.lag == 0 {
+        return None;
     }
+    let lag = Lag::new(engine, spec.settings.lag, began);
+    let inner = spec.dependencies.iter().flat_map(|all| all.changes(has_markers));
+    lag.end(&mut changes_of(engine, key, &spec.tags, has_markers).chain(inner))
+}
 
-    fn lag_window(&self, lag: u64, began: Tick) -> LagWindow {
-        LagWindow { clock: Arc::clone(&self.config.clock), began, lag }
-    }
-
-    /// When a key and its tags may have changed. Without markers, the start of the recording counts as a
-    /// change, because nothing is known of the time before it.
-    fn changes_of(&self, key: &str, tags: &EntryTags, has_markers: bool) -> impl Iterator<Item = Changed> {
-        let changes = self.version_table().recent_changes();
-        let of_tags = tags.names().flat_map(|tag| changes.of(Kind::Tag, tag));
-        let start = if has_markers { None } else { changes.start() };
-        changes.of(Kind::Key, key).chain(of_tags).chain(start)
-    }
+/// When a key and its tags may have changed. Without markers, the start of the recording counts as a
+/// change, because nothing is known of the time before it.
+fn changes_of(
+    engine: &Engine,
+    key: &str,
+    tags: &EntryTags,
+    has_markers: bool,
+) -> impl Iterator<Item = Changed> {
+    let changes = engine.tracker().version_table().recent_changes();
+    let of_tags = tags.names().flat_map(|tag| changes.of(Kind::Tag, tag));
+    let start = if has_markers { None } else { changes.start() };
+    changes.of(Kind::Key, key).chain(of_tags).chain(start)
 }

@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-use super::Engine;
 use super::context::context_hook::ContextHook;
 use crate::base::sync::Arc;
 use crate::base::sync::standby::Standby;
@@ -82,12 +81,5 @@ impl CacheConfig {
         } else {
             None
         }
-    }
-}
-
-impl Engine {
-    #[inline]
-    pub(crate) fn config(&self) -> &CacheConfig {
-        &self.config
     }
 }

@@ -6,7 +6,7 @@ use super::CacheInvalidation;
 use crate::key::definitions::has_memory_only;
 use crate::key::tag;
 use crate::key::zones::without_zones;
-use crate::key::{STORED_KEY_BYTES, Writer, check_key, secret, stored, whole_segments};
+use crate::key::{STORED_KEY_BYTES, WrittenBy, check_key, secret, stored, whole_segments};
 
 impl CacheInvalidation {
     /// This invalidation with stored forms and without time zones, or a wider one. A string over the
@@ -73,7 +73,7 @@ fn stored_imitation(key: &str) -> Option<String> {
 /// An invalidation of this `kind` for the stored form of `text`, without time zones. `None` if the text stays
 /// as it is: it has that form already, or is no valid key.
 fn with_key(text: &str, kind: fn(String) -> CacheInvalidation) -> Option<CacheInvalidation> {
-    if check_key(text, Writer::Cache).is_err() {
+    if check_key(text, WrittenBy::Cache).is_err() {
         return None;
     }
     let stored = stored::of(text);

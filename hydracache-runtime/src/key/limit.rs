@@ -29,7 +29,7 @@ pub(crate) fn is_within(text: &str, limit: usize) -> bool {
 
 /// Who has written a key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Writer {
+pub(crate) enum WrittenBy {
     /// The caller alone.
     Caller,
     /// The caller, and a typed view that has put its namespace first.
@@ -39,12 +39,12 @@ pub(crate) enum Writer {
 }
 
 /// Returns an error if the key is longer than [`MAX_KEY_BYTES`].
-pub(crate) fn check_key(text: &str, writer: Writer) -> Result<(), Error> {
+pub(crate) fn check_key(text: &str, writer: WrittenBy) -> Result<(), Error> {
     if is_within(text, MAX_KEY_BYTES) {
         return Ok(());
     }
     // The name of a view or a function does not count. A caller may also pass the key of a function.
-    let has_names = writer != Writer::Caller || version_of(text).is_some();
+    let has_names = writer != WrittenBy::Caller || version_of(text).is_some();
     if has_names && is_within(text, MAX_KEY_BYTES + NAME_BYTES) {
         return Ok(());
     }

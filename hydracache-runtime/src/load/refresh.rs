@@ -34,7 +34,7 @@ impl Refresh {
             return None;
         }
         let Self { mut call, entry } = *self;
-        let refreshing = call.claim.ask_to_refresh(slice::from_ref(&entry))?;
+        let refreshing = call.claim.extra_loads().ask_to_refresh(slice::from_ref(&entry))?;
         let begin = || {
             let (background, work) = if refreshing.must_wait() {
                 // A refresh in the queue has no claim, so that no miss waits for it.
@@ -62,7 +62,9 @@ impl Refresh {
     pub(super) fn spawn_blocking(self: Box<Self>, lender: Box<dyn Lender>) {
         let Self { call, entry } = *self;
         let mut lender = sendable!(lender);
-        let Some(refreshing) = call.claim.ask_to_refresh(slice::from_ref(&entry)) else { return };
+        let Some(refreshing) = call.claim.extra_loads().ask_to_refresh(slice::from_ref(&entry)) else {
+            return;
+        };
         // The load begins on its own thread. If it began here, other callers would join a load that may wait
         // for a free thread.
         spawn_blocking_refresh(&Arc::clone(&call.claim.engine), refreshing, move |refreshing| {
@@ -84,7 +86,7 @@ impl Call {
     /// because it may borrow.
     fn start_without_claim(&self, body: &mut dyn Body) {
         // The closure itself may call cached functions, on which the new value then depends.
-        let tracks_closure = !self.is_lazy() && !self.claim.settings.independent;
+        let tracks_closure = !self.is_lazy() && !self.claim.options.settings.independent;
         let reads = if tracks_closure { Some(self.claim.reads()) } else { None };
         LoaderFrame::new(Frame::current().tracking_in(reads)).call(|| body.start());
     }

@@ -97,16 +97,16 @@ impl Answer {
         let is_dry_run = auditor(&claim.engine).is_some_and(Auditor::is_dry_run);
         let audit_scope =
             AuditScope::within(audit_scope(), if is_dry_run { Purpose::DryRun } else { Purpose::Check });
-        if claim.settings.lag != 0 {
+        if claim.options.settings.lag != 0 {
             // A second tier has not reported the changes before the entry. So the last one may have been just
             // before its load.
             let may_have_changed = claim.engine.uses_second_tier().then_some(entry.created);
-            claim.prepare_choice(&entry.tags, may_have_changed, false);
+            claim.lagging().prepare_choice(&entry.tags, may_have_changed, false);
         }
         let is_test = auditor(&claim.engine).is_some_and(Auditor::is_test);
         // An independent entry has no dependencies, so only the check can see what it is made of.
-        let needs_reads = is_test && claim.settings.independent;
-        let reads = if needs_reads { Some(Reads::new(claim.engine.version_table())) } else { None };
+        let needs_reads = is_test && claim.options.settings.independent;
+        let reads = if needs_reads { Some(Reads::new(claim.engine.tracker().version_table())) } else { None };
         Self {
             had_open_write: has_open_write(&claim.engine, claim.key.as_str(), &entry),
             claim: Arc::clone(claim),

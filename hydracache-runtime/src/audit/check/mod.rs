@@ -163,7 +163,7 @@ fn replay_of(
     Some(Arc::new(Replay {
         function,
         key: claim.key.clone(),
-        policy: claim.policy,
+        policy: claim.options.policy,
         origin,
         arguments,
         rerun,

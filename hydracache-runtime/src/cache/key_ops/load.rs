@@ -100,8 +100,10 @@ impl KeyOps<'_> {
         let key = self.key(text, &mut room)?;
         let policy = match request.refresh {
             None => LoadPolicy::NONE,
-            Some(refresh) => LoadPolicy::new(refresh, self.engine.resolve_ttl(request.options.ttl)?)
-                .map_err(|error| error.about(text))?,
+            Some(refresh) => {
+                LoadPolicy::new(refresh, self.engine.entry_maker().resolve_ttl(request.options.ttl)?)
+                    .map_err(|error| error.about(text))?
+            }
         };
         let lookup = look_up(self, key, Some(&policy));
         // These three are closures, because a plain hit needs none of them. A refresh in the background needs

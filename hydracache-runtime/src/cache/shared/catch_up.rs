@@ -38,7 +38,7 @@ pub(in crate::cache) async fn catch_up(engine: &Arc<Engine>, fallback: Fallback)
 /// Tells the observer of the cache how long the result has lived, so a cancelled caller counts too. `None` if
 /// nobody observes the cache, or if it has no server to wait for.
 fn record_wait(engine: &Engine) -> Option<impl Drop> {
-    let observer = engine.observer()?;
+    let observer = engine.reporter().observer()?;
     let is_in_cluster = engine.config().sharing.lease.is_some();
     let has_server = engine.has_second_tier() || (engine.has_bus() && !is_in_cluster);
     let record =

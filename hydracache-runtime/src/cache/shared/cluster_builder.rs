@@ -242,7 +242,7 @@ impl ClusterBuilder {
                     if let Some(engine) = engine.upgrade()
                         && !engine.validity.is_off()
                     {
-                        engine.flush(Initiator::Node("cluster"));
+                        engine.writer().flush(Initiator::Node("cluster"));
                     }
                 };
                 link.continue_in_background(Arc::clone(&session).keep_joining(self.candidate, flush));

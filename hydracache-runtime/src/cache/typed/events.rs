@@ -27,6 +27,6 @@ impl<T: MemoryValue> TypedCache<T> {
     }
 
     pub(super) fn listen(&self, filter: Filter, listener: impl EventListener) -> ListenerHandle {
-        self.cache.engine.listen(filter.within(&self.namespace.prefix), listener)
+        self.cache.engine.reporter().listen(filter.within(&self.namespace.prefix), listener)
     }
 }

@@ -83,7 +83,8 @@ impl<T: MemoryValue> TypedCache<T> {
 
     /// The operations on keys in the namespace of this view. They count for its query, if it has one.
     fn ops(&self) -> KeyOps<'_> {
-        let counters = self.query.and_then(|at| Some(&self.cache.engine.queries().get(at.into())?.counters));
+        let counters =
+            self.query.and_then(|at| Some(&self.cache.engine.tally.queries().get(at.into())?.counters));
         KeyOps { namespace: Namespace::Version(&self.namespace.version), counters, ..self.cache.ops() }
     }
 
@@ -101,7 +102,7 @@ impl<T: MemoryValue> TypedCache<T> {
             None => LoadPolicy::NONE,
             Some(refresh) => {
                 // Invalid options are no hit. The normal read that follows returns their error.
-                let ttl = self.cache.engine.resolve_ttl(options.ttl).ok()?;
+                let ttl = self.cache.engine.entry_maker().resolve_ttl(options.ttl).ok()?;
                 LoadPolicy::new(refresh, ttl).ok()?
             }
         };

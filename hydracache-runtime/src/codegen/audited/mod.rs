@@ -9,7 +9,7 @@ use crate::audit::{Arguments, AuditArguments};
 pub use crate::audit::{Comparer, Comparison, Fingerprint, KeptArguments, Repeating, compare_by};
 use crate::codegen::function::CachedFn;
 use crate::codegen::reads::load::{Load, Pending};
-use crate::codegen::reads::reach::{Missed};
+use crate::codegen::reads::reach::Missed;
 use crate::engine::Function as _;
 
 /// Selects what the audit can do with an argument. See [`probes`](super::probes).

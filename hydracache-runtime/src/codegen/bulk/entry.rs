@@ -6,11 +6,11 @@ use crate::base::sync::Arc;
 use crate::cache::HydraCache;
 use crate::codegen::function::{CachedFn, Description, Entries, ValueOf, Values};
 use crate::codegen::pools::{Database, Pools, with_pools};
+use crate::codegen::reads::bypass::bypass_key;
 use crate::codegen::reads::locate::{Located, ops_of, with};
-use crate::codegen::reads::reach::{Missed, Reached, missed, reach, refreshed};
-use crate::codegen::reads::bypass::{bypass_key};
-use crate::codegen::reads::warnings::{warn_of};
 use crate::codegen::reads::lookup::{decline, declined_has_key};
+use crate::codegen::reads::reach::{Missed, Reached, missed, reach, refreshed};
+use crate::codegen::reads::warnings::warn_of;
 use crate::entry::Entry;
 use crate::entry::options::CacheOptions;
 use crate::entry::value::ValueFormat;
@@ -238,7 +238,7 @@ fn bypass_of(miss: &Miss, site: &'static CallSite, is_refresh: bool) -> Option<B
     if !is_refresh {
         return bypass_key(&ops, key, miss.case_variants());
     }
-    ops.engine.end_case_variants(miss.case_variants());
+    ops.engine.variants().end_case_variants(miss.case_variants());
     Some(Bypass::of_refresh(bypass_key(&ops, key, miss.case_variants()), &ops, key))
 }
 

@@ -3,8 +3,8 @@
 use crate::base::sync::Arc;
 use crate::cache::HydraCache;
 use crate::cache::pending_invalidation::PendingInvalidation;
-use crate::codegen::reads::warnings::{no_cache};
-use crate::codegen::reads::locate::{with};
+use crate::codegen::reads::locate::with;
+use crate::codegen::reads::warnings::no_cache;
 use crate::engine::Initiator;
 use crate::event::CacheStats;
 use crate::functions::descriptors::call_site::{CacheChoice, CallSite};
@@ -17,7 +17,7 @@ use crate::invalidation::receipt::WriteReceipt;
 pub fn clear(site: &'static CallSite, cache: Option<&HydraCache>) -> WriteReceipt {
     let by = Initiator::here();
     with(site, cache, |function| match function {
-        Some(function) => function.engine.clear(site.escaped_namespace(), by),
+        Some(function) => function.engine.writer().clear(site.escaped_namespace(), by),
         None => WriteReceipt::new(Err(no_cache(site))),
     })
 }

@@ -3,8 +3,8 @@
 use super::sent_arguments::ArgumentsToSend;
 use crate::codegen::function::CachedFn;
 use crate::codegen::reads::load::{Load, Pending};
-use crate::codegen::reads::reach::{Missed};
-use crate::codegen::reads::locate::{ops_of};
+use crate::codegen::reads::locate::ops_of;
+use crate::codegen::reads::reach::Missed;
 use crate::codegen::reads::refresh::Refresh;
 use crate::codegen::reads::request::Request;
 use crate::engine::{Claim, TaskScope};

@@ -106,7 +106,7 @@ impl Asked {
             let cache = state?.cache.as_ref()?;
             Some(Arc::clone(&cache.engine))
         });
-        let reads = by_peer_of.as_ref().map(|engine| Reads::new(engine.version_table()));
+        let reads = by_peer_of.as_ref().map(|engine| Reads::new(engine.tracker().version_table()));
         Self { reads, by_peer_of, is_for_peer }
     }
 
@@ -116,7 +116,11 @@ impl Asked {
     where
         V: Serialize + Send + Sync + 'static,
     {
-        if self.by_peer_of.as_ref().is_some_and(|engine| engine.mixes_databases(site.escaped_namespace())) {
+        if self
+            .by_peer_of
+            .as_ref()
+            .is_some_and(|engine| engine.databases().are_mixed(site.escaped_namespace()))
+        {
             let message = format!("{site} has met two databases under one key, so it shares no values");
             return Err(Error::new(ErrorKind::Configuration, message));
         }

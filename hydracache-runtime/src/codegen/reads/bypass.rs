@@ -1,6 +1,6 @@
 //! Calls that run their body without the cache.
 
-use super::locate::{Located};
+use super::locate::Located;
 use crate::cache::key_ops::KeyOps;
 use crate::engine::context::frame;
 use crate::event::Count;
@@ -29,7 +29,7 @@ pub(in crate::codegen) fn bypass_refresh(
     function: &Located<'_>,
     key: Option<&CallKey<'_>>,
 ) -> Option<Box<Bypass>> {
-    function.engine.end_case_variants(key.and_then(CallKey::tag_of_case_variants).as_deref());
+    function.engine.variants().end_case_variants(key.and_then(CallKey::tag_of_case_variants).as_deref());
     let begun = bypass(function, key);
     // A key that is too long has no entry.
     let Ok(key) = key.map(CallKey::stored).transpose() else { return begun };

@@ -7,7 +7,7 @@
 
 use std::time::Duration;
 
-use super::locate::{Located};
+use super::locate::Located;
 use super::request::Request;
 use crate::base::sync::Arc;
 use crate::cache::HydraCache;
@@ -166,7 +166,7 @@ impl Hit<'_> {
             None => self.entry.record_hits(1),
         }
         if is_in_other_cache {
-            self.engine.count(Some(self.state.counters()), Count::Hit);
+            self.engine.tally.count(Some(self.state.counters()), Count::Hit);
         } else {
             // The cache of a function includes its counters.
             self.state.counters().increment(Count::Hit);

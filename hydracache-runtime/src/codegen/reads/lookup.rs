@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
+use super::bypass::{bypass, bypass_refresh};
 use super::hot_cache::offer;
 use super::load::Pending;
 use super::locate::{Located, with};
 use super::reach::{Missed, Reached, missed, reach, refreshed};
-use super::bypass::{bypass, bypass_refresh};
 use super::refresh::Due;
 use super::request::Request;
 use crate::base::sync::Arc;

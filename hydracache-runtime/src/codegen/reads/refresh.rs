@@ -1,8 +1,8 @@
 //! The background refresh of an annotated function: refresh-ahead and stale-while-revalidate.
 
 use super::load::{Load, Pending, Prepared, returns};
-use super::reach::{Missed};
-use super::locate::{ops_of};
+use super::locate::ops_of;
+use super::reach::Missed;
 use crate::base::platform::MaybeSend;
 use crate::base::sync::Arc;
 use crate::codegen::function::Values;

@@ -2,7 +2,7 @@
 
 use hydracache_memoize::__memoize::note_cached_read;
 
-use super::locate::{with};
+use super::locate::with;
 use crate::base::error::{Error, ErrorKind};
 use crate::codegen::connection::connection_types::ConnectionType;
 use crate::codegen::connection::reports::report_restricted_read;

@@ -3,21 +3,22 @@
 
 use std::ops::ControlFlow;
 
-use super::claim::Claim;
+use super::Claim;
+use super::SingleFlight;
 use super::line::{Needs, Place, Takes, is_usable};
 use super::recency::{Occasion, Oldest, Recency};
 use super::request::{FlightRequest, FlightStart, LoadMode, Wait};
 use super::schedule::{self, Caller, Loads, Next, Reason, Surplus};
-use crate::base::sync::{Arc, Ordering};
+use crate::base::sync::Arc;
 use crate::base::time::clock::Tick;
-use crate::engine::{Engine, Slot};
+use crate::engine::Slot;
 use crate::memory::store::Displaced;
 use crate::scheduler::{ExtraLoad, Permit};
 
-impl Engine {
+impl SingleFlight<'_> {
     /// Tells the schedule what the call finds, and carries out all but the start of a load.
     pub(super) fn ask_schedule(
-        &self,
+        self,
         slot: Option<&mut Slot>,
         claim: &Claim,
         request: &FlightRequest,
@@ -53,7 +54,7 @@ impl Engine {
         let mut next = schedule::next(&loads, &caller, now);
         let mut permit = None;
         if matches!(next, Next::Load(Reason::Overdue, _)) && candidates.need_permit(request) {
-            permit = claim.try_permit(ExtraLoad::Hedge);
+            permit = claim.extra_loads().try_permit(ExtraLoad::Hedge);
             if permit.is_none() {
                 caller.lacks_permit = true;
                 next = schedule::next(&loads, &caller, now);
@@ -78,12 +79,12 @@ impl Engine {
     }
 
     /// See [`Loads::hangs_until`]. The stale value of the call knows it. Call it under the lock of the key.
-    fn hangs_until(&self, claim: &Claim, request: &FlightRequest, displaced: &mut Displaced) -> Tick {
+    fn hangs_until(self, claim: &Claim, request: &FlightRequest, displaced: &mut Displaced) -> Tick {
         let wants_new_value = request.rejected.is_some() || request.mode.reloads();
         if !claim.notices_hangs() || wants_new_value {
             return Tick::ALWAYS;
         }
-        let Some(entry) = self.memory.peek(claim.key.as_ref()) else { return Tick::ALWAYS };
+        let Some(entry) = self.engine.memory.peek(claim.key.as_ref()) else { return Tick::ALWAYS };
         let given_up = entry.given_up();
         let hangs = given_up.hangs && claim.has_database_of(&entry);
         // This may be the last reference, which must not be dropped under the lock.
@@ -92,7 +93,7 @@ impl Engine {
     }
 
     fn candidates(
-        &self,
+        self,
         slot: &Slot,
         claim: &Claim,
         request: &FlightRequest,
@@ -116,7 +117,7 @@ impl Engine {
     /// The running loads whose value would suit the call, the oldest first. Also returns which loads
     /// the call may take from now on.
     fn usable_loads(
-        &self,
+        self,
         slot: &Slot,
         claim: &Claim,
         request: &FlightRequest,
@@ -129,12 +130,13 @@ impl Engine {
         }
         let takes_public = request.mode == LoadMode::Shared;
         let needs = Needs {
-            type_id: claim.type_id,
-            database: claim.settings.database,
-            write: claim.write,
+            type_id: claim.options.type_id,
+            database: claim.options.settings.database,
+            write: claim.ancestry.write(),
             takes_public,
         };
-        let join = Occasion::Join { call: claim, slot, validity: &self.validity, since: request.since };
+        let join =
+            Occasion::Join { call: claim, slot, validity: &self.engine.validity, since: request.since };
         for load in slot.joinable() {
             let recency = oldest.recency_of(load, join);
             if recency == Recency::Outdated {
@@ -151,7 +153,7 @@ impl Engine {
         usable.reverse();
         // A waiter keeps its load, even if new callers no longer find it.
         if let Some(Place { watched, .. }) = place
-            && !watched.has_left.load(Ordering::Relaxed)
+            && !watched.standing.has_left()
             && !usable.iter().any(|load| Arc::ptr_eq(load, watched))
             && is_usable(watched, oldest.recency_of(watched, Occasion::KeepWatching { call: claim }), needs)
         {
@@ -173,12 +175,12 @@ impl FlightRequest {
 
     /// Whether the node that this caller answers may be the one that `load` waits for.
     fn is_awaited_by(&self, load: &Claim) -> bool {
-        load.asks_owner && self.answers_peer
+        load.options.asks_owner && self.answers_peer
     }
 
     /// What the schedule knows of the call, at its place in the line of `slot`.
     fn caller_in(&self, slot: &Slot, claim: &Claim) -> Caller {
-        let forbids_hedges = slot.current.as_ref().is_some_and(|load| load.policy.never_hedges);
+        let forbids_hedges = slot.current.as_ref().is_some_and(|load| load.options.policy.never_hedges);
         // A key that joins a query which runs anyway need not let others go first.
         let ahead = if self.is_paid_for { 0 } else { slot.ahead_of(claim) };
         Caller { may_hedge: self.caller.may_hedge && !forbids_hedges, ahead, ..self.caller }

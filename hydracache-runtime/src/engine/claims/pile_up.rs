@@ -8,7 +8,7 @@
 
 use std::task::Context;
 
-use super::claim::Claim;
+use super::Claim;
 use super::schedule::{self, LINGER};
 use crate::base::sync::{Arc, Ordering};
 use crate::base::time::clock::Tick;
@@ -46,7 +46,7 @@ impl Lingering {
             self.looks_at = self.claim.engine.now().plus(LINGER);
             if count >= MANY {
                 let why = format_args!("{count} overdue loads still ran after their callers had given up");
-                self.claim.report_problem(ProblemKind::PiledUpLoads, &why);
+                self.claim.reporter().report_problem(ProblemKind::PiledUpLoads, &why);
             }
         }
     }
@@ -59,5 +59,5 @@ impl Drop for Lingering {
 }
 
 fn load_times(claim: &Claim) -> &LoadTimes {
-    claim.engine.load_times(claim.counters.as_ref())
+    claim.engine.tally.of(claim.counters.as_ref()).load_times()
 }

@@ -1,6 +1,6 @@
 //! Whether a running load is recent enough for a call.
 
-use super::claim::Claim;
+use super::Claim;
 use crate::base::fault_injection::{PlantedBug, planted};
 use crate::engine::Slot;
 use crate::entry::validity::{ReadStamp, Validity};
@@ -39,7 +39,7 @@ impl Oldest {
             || match occasion {
                 // The tags of both are checked, because callers of one key may declare different tags.
                 Occasion::Join { call, slot, validity, since } => {
-                    slot.allows(load.epoch, load.id())
+                    slot.allows(load.standing.epoch(), load.id())
                         && load.read_stamp.stamp >= since
                         && validity.hold_since(&load.tags, load.read_stamp.stamp)
                         && validity.hold_since(&call.tags, load.read_stamp.stamp)
@@ -50,7 +50,7 @@ impl Oldest {
         if is_recent {
             Recency::Recent
         } else if let Occasion::Join { call, .. } | Occasion::KeepWatching { call } = occasion
-            && call.shares_recursion_with(load)
+            && call.recursion().includes(load)
         {
             Recency::OwnRecursion
         } else {

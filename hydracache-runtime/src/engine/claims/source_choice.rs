@@ -24,7 +24,8 @@ impl SourceChoice {
     /// `awaits_markers`: the second tier may know of later changes.
     pub(in crate::engine) fn new(
         clock: Arc<dyn Clock>,
-        (unsettled_until, of_start): (Tick, Tick),
+        unsettled_until: Tick,
+        of_start: Tick,
         awaits_markers: bool,
     ) -> Self {
         let of_markers = if awaits_markers { Tick::NEVER } else { Tick::ALWAYS };

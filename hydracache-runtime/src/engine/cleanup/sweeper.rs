@@ -24,7 +24,8 @@ use crate::base::sync::{Arc, AtomicBool, AtomicU64, Ordering, PlainMutex, start_
 use crate::base::time::clock::Tick;
 use crate::base::time::suspend;
 use crate::engine::Engine;
-use crate::key::tag::StaleWindow;
+use crate::engine::hiding::report_long_writes;
+use crate::key::tag::Fill;
 use crate::key::{KeyRef, StoreKey};
 use crate::memory::store::Displaced;
 use crate::problem::ProblemKind;
@@ -46,9 +47,7 @@ pub(in crate::engine) struct State {
     /// The next pass does not wait for the end of the pause.
     is_urgent: std::sync::atomic::AtomicBool,
     /// The pass that writers share while the sweeper is behind.
-    pub(in crate::engine) shared_pass: PlainMutex<Option<TagPass>>,
-    /// The stale window of entries without a namespace. See [`Engine::kept_until`].
-    pub(in crate::engine) stale_window: StaleWindow,
+    shared_pass: PlainMutex<Option<TagPass>>,
 }
 
 impl Default for State {
@@ -59,7 +58,6 @@ impl Default for State {
             paused_until: PlainMutex::new(Instant::now()),
             is_urgent: false.into(),
             shared_pass: PlainMutex::default(),
-            stale_window: StaleWindow::default(),
         }
     }
 }
@@ -98,31 +96,38 @@ impl State {
     }
 }
 
-impl Engine {
+/// Removes the dead entries of one cache.
+#[derive(Clone, Copy)]
+pub(crate) struct Sweeper<'a> {
+    pub(in crate::engine) engine: &'a Engine,
+}
+
+impl Sweeper<'_> {
     /// Removes all dead entries and unused versions. Returns the number of removed entries. O(entries +
     /// tags).
-    pub(crate) fn sweep(&self) -> u64 {
-        self.send_due_invalidations();
-        self.report_long_writes();
+    pub(crate) fn sweep(self) -> u64 {
+        self.engine.delayer().send_due();
+        report_long_writes(self.engine);
         // Reset before the pass: what dies during the pass is found by the next one.
-        self.sweep.dead.swap(false, Ordering::AcqRel);
-        self.sweep.first_end.swap(Tick::NEVER.raw(), Ordering::AcqRel);
-        let now = self.now();
+        self.engine.sweep.dead.swap(false, Ordering::AcqRel);
+        self.engine.sweep.first_end.swap(Tick::NEVER.raw(), Ordering::AcqRel);
+        let now = self.engine.now();
         let mut removed = 0;
-        TagPass::begin(self).finish(self, &mut |key, entry| {
-            if self.is_kept(entry, now) || (entry.is_spared() && self.validity.is_valid(entry)) {
-                self.sweep.record_expiring(self.kept_until(entry));
+        TagPass::begin(self.engine).finish(self.engine, &mut |key, entry| {
+            if self.engine.is_kept(entry, now) || (entry.is_spared() && self.engine.validity.is_valid(entry))
+            {
+                self.engine.sweep.record_expiring(self.engine.kept_until(entry));
             } else {
                 let owned: StoreKey = key.to_owned();
-                removed += u64::from(self.remove_expired(owned.as_ref(), entry));
+                removed += u64::from(self.engine.writer().remove_expired(owned.as_ref(), entry));
             }
         });
         let mut displaced = Displaced::default();
-        self.memory.common().collect(&mut displaced);
-        self.release(displaced);
-        drop(self.memory.hot_caches.take_removed());
-        self.validity.prune();
-        if let Some(version_table) = self.version_table.get() {
+        self.engine.memory.common().collect(&mut displaced);
+        self.engine.release(displaced);
+        drop(self.engine.memory.hot_caches.take_removed());
+        self.engine.validity.prune();
+        if let Some(version_table) = self.engine.tracker().known_version_table() {
             version_table.prune();
         }
         removed
@@ -130,19 +135,40 @@ impl Engine {
 
     /// After a write of `key`: removes some invalidated entries if its store is full. Call it without a lock.
     #[inline]
-    pub(in crate::engine) fn reclaim(&self, key: KeyRef<'_>, displaced: &Displaced) {
-        if displaced.is_full && self.validity.has_invalidated() {
+    pub(in crate::engine) fn reclaim(self, key: KeyRef<'_>, displaced: &Displaced) {
+        if displaced.is_full && self.engine.validity.has_invalidated() {
             self.remove_some_invalid(key);
         }
     }
 
+    /// Call it after the invalidation of a tag that has found no room in the record.
+    #[cold]
+    pub(in crate::engine) fn relieve_tag_record(self, fill: Fill) {
+        self.engine.sweep.hurry();
+        self.share_tag_pass(fill);
+    }
+
+    fn share_tag_pass(self, fill: Fill) {
+        // Nobody waits for this lock, so a step may drop a value under it.
+        let Some(mut shared) = self.engine.sweep.shared_pass.try_lock() else { return };
+        if fill == Fill::Overflowing && shared.is_none() {
+            *shared = Some(TagPass::begin(self.engine));
+        }
+        let Some(pass) = shared.as_mut() else { return };
+        // An entry remembers the answer of `is_valid`, so it needs the record no longer.
+        let has_next_step = pass.step(self.engine, &mut |_, entry| _ = self.engine.validity.is_valid(entry));
+        if !has_next_step {
+            *shared = None;
+        }
+    }
+
     #[inline(never)]
-    fn remove_some_invalid(&self, key: KeyRef<'_>) {
-        self.memory.reclaim(key, self.validity.checkpoint(), &|found| {
-            if self.validity.is_valid(&found.entry) {
+    fn remove_some_invalid(self, key: KeyRef<'_>) {
+        self.engine.memory.reclaim(key, self.engine.validity.checkpoint(), &|found| {
+            if self.engine.validity.is_valid(&found.entry) {
                 return false;
             }
-            self.remove_expired(found.key(&mut String::new()), &found.entry)
+            self.engine.writer().remove_expired(found.key(&mut String::new()), &found.entry)
         });
     }
 }
@@ -179,7 +205,7 @@ pub(in crate::engine) fn watch(engine: &Arc<Engine>) {
         return;
     }
     continue_after_fork();
-    engine.follow_log_level();
+    engine.reporter().follow_log_level();
     CACHES.lock().push(Arc::downgrade(engine));
     USED_IN.store(process_id(), Ordering::Relaxed);
     engine.config.standby.afterwards(start);
@@ -222,9 +248,9 @@ fn restart_after_fork() {
     }
     start();
     for engine in inherited.filter(|engine| engine.has_bus()) {
-        engine.switch_off();
+        engine.writer().switch_off();
         let why = "its bus or second tier does not survive a fork";
-        if let Some(problem) = engine.problems().add(ProblemKind::Forked, "", &why) {
+        if let Some(problem) = engine.reporter().problems().add(ProblemKind::Forked, "", &why) {
             tracing::error!(cache = engine.config.name, "{problem}");
         }
     }
@@ -271,9 +297,9 @@ fn visit_all() -> bool {
 
 /// Sweeps one cache if entries may have died and its pause is over.
 fn visit(engine: Arc<Engine>) {
-    engine.follow_log_level();
-    engine.send_due_invalidations();
-    engine.report_long_writes();
+    engine.reporter().follow_log_level();
+    engine.delayer().send_due();
+    report_long_writes(&engine);
     if let Some(remote) = engine.remote() {
         remote.tick();
     }
@@ -287,7 +313,7 @@ fn visit(engine: Arc<Engine>) {
     // The writers may have emptied the record of tags by themselves meanwhile.
     let is_urgent = was_hurried && engine.validity.tags.is_full();
     if is_urgent || (state.is_due(|| engine.now()) && *state.paused_until.lock() <= began) {
-        engine.sweep();
+        engine.sweeper().sweep();
         // So the sweeper spends at most a twentieth of a core on one cache, unless a pass is urgent.
         *state.paused_until.lock() = Instant::now() + 20 * began.elapsed();
     }
@@ -296,6 +322,7 @@ fn visit(engine: Arc<Engine>) {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::{CacheOptions, HydraCache};
 
     #[test]
     fn a_pass_is_due_after_an_invalidation_or_when_the_first_entry_has_expired() {
@@ -310,5 +337,21 @@ mod tests {
         let state = State::default();
         state.record_dead();
         assert!(state.is_due(at(0)));
+    }
+
+    #[test]
+    fn writers_empty_an_overflowing_record_in_small_steps() {
+        let cache = HydraCache::local().build();
+        let engine = &cache.engine;
+        (0..3_200)
+            .for_each(|n| cache.put(n.to_string(), n, CacheOptions::new().tag(format!("row:{n}"))).fire());
+        // The sweeper hears of none of this.
+        let overflows = |n: u32| engine.validity.invalidate_tag(&format!("row:{n}")) == Fill::Overflowing;
+        assert!((3_000..1_000_000).any(overflows));
+        let steps = (0..1_000).take_while(|_| engine.validity.tags.is_full());
+        let steps = steps.map(|_| engine.share_tag_pass(Fill::Overflowing)).fold(0, |count, ()| count + 1);
+        assert!((100..1_000).contains(&steps), "{steps} steps");
+        let left: Vec<i32> = (0..3_200).filter_map(|n| cache.peek(n.to_string()).unwrap()).collect();
+        assert_eq!(left, (0..3_000).collect::<Vec<_>>());
     }
 }

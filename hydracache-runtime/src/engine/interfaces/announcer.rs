@@ -48,7 +48,7 @@ pub(crate) trait Announcer: Send + Sync {
     /// Counts a target of the write among the delayed ones until the write closes.
     fn add_lagging(&self, engine: &Engine, id: u64, what: &CacheInvalidation);
 
-    /// Call it after [`Engine::few_delayed`] finds the target, and before its write closes.
+    /// Call it after `Delayer::few` finds the target, and before its write closes.
     fn add_delayed(&self, engine: &Engine, what: &CacheInvalidation, why: Delayed);
 
     /// Sends the new targets of a write, and the new delayed ones.
@@ -65,12 +65,4 @@ pub(crate) trait Announcer: Send + Sync {
     /// Stops announcing the delayed targets that were sent. None may be sent meanwhile, because those are
     /// neither delayed nor in the publish queue.
     fn review_delayed(&self, engine: &Engine);
-}
-
-impl Engine {
-    /// `None` if the cache does not announce its writes.
-    #[inline]
-    pub(crate) fn announcer(&self) -> Option<&dyn Announcer> {
-        self.remote()?.announcer()
-    }
 }

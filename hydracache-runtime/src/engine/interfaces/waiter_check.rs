@@ -30,7 +30,7 @@ impl WaiterCheck {
     /// Asks the tier if a waiter is late. Call it after the commit, when nobody can join any more. The leader
     /// asks, and not the waiters, because a bulk call would ask for one key after the other.
     pub(crate) fn start(self) {
-        let Some(flight) = self.load.flight.get() else { return };
+        let Some(flight) = self.load.standing.known_flight() else { return };
         let last_arrival = Tick::from_raw(flight.last_arrival.load(Ordering::Relaxed));
         let engine = Arc::clone(&self.load.engine);
         if let Some(remote) = engine.remote()
@@ -43,7 +43,7 @@ impl WaiterCheck {
 
 impl Drop for WaiterCheck {
     fn drop(&mut self) {
-        let Some(flight) = self.load.flight.get() else { return };
+        let Some(flight) = self.load.standing.known_flight() else { return };
         let _ = flight.tier_check.set(self.answer);
         flight.wake();
     }

@@ -7,8 +7,9 @@
 use std::collections::HashSet;
 
 use crate::base::error::{Error, ErrorKind, key_preview};
-use crate::base::sync::{Arc, Ordering, stack};
-use crate::engine::claims::claim::{Claim, Depth};
+use crate::base::sync::{Arc, stack};
+use crate::engine::Claim;
+use crate::engine::claims::ancestry::Depth;
 
 /// Each wake-up of an async recursion polls all its levels. So the time grows with the square of the levels
 /// that wait, and an endless recursion would take hours to fill the stack.
@@ -35,7 +36,7 @@ impl Depth {
 #[inline]
 pub(crate) fn cycle(claims: &[Arc<Claim>]) -> Option<Error> {
     // A cycle needs two ancestors with the same key, and those are running loads of that key.
-    let is_repeated = claims.iter().any(|claim| claim.concurrent_loads >= 2);
+    let is_repeated = claims.iter().any(|claim| claim.standing.concurrent_loads() >= 2);
     if is_repeated { find_cycle(claims) } else { None }
 }
 
@@ -45,9 +46,9 @@ pub(crate) fn cycle(claims: &[Arc<Claim>]) -> Option<Error> {
 fn find_cycle(claims: &[Arc<Claim>]) -> Option<Error> {
     let first = &claims[0];
     // A loader may handle the error and go on. It must not descend that far for each of its calls.
-    let is_known = first.parent()?.is_in_cycle.load(Ordering::Relaxed);
+    let is_known = first.parent()?.ancestry.is_in_cycle();
     // If the whole stack of loads is shallow, no part of it is too deep. That spares the search.
-    if !is_known && !first.depth.is_endless_since(Depth::default()) {
+    if !is_known && !first.ancestry.depth().is_endless_since(Depth::default()) {
         return None;
     }
     let keys: HashSet<_> = claims.iter().map(|claim| claim.key.as_str()).collect();
@@ -59,12 +60,12 @@ fn find_cycle(claims: &[Arc<Claim>]) -> Option<Error> {
     let second = repeated.next()?;
     if !is_known {
         let outermost = repeated.last().unwrap_or(second);
-        if !first.depth.is_endless_since(outermost.depth) {
+        if !first.ancestry.depth().is_endless_since(outermost.ancestry.depth()) {
             return None;
         }
         // A load is younger than its parent, so the ids fall along the ancestors.
         for load in ancestors(first).take_while(|load| load.id() >= outermost.id()) {
-            load.is_in_cycle.store(true, Ordering::Relaxed);
+            load.ancestry.record_cycle();
         }
     }
     // The error shows one round of the cycle. `nearest` loads the same keys as `claims`, so it stands for

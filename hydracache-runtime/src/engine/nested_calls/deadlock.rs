@@ -17,8 +17,8 @@ use std::sync::Weak;
 
 use foldhash::fast::RandomState;
 
-use crate::base::sync::{Arc, Ordering, PlainMutex};
-use crate::engine::claims::claim::Claim;
+use crate::base::sync::{Arc, PlainMutex};
+use crate::engine::claims::Claim;
 use crate::engine::context::frame::{parent, spawner};
 
 static GRAPH: PlainMutex<Graph> = PlainMutex::new(Graph { edges: BTreeMap::new(), added: 0 });
@@ -48,9 +48,9 @@ impl Edge {
         let mut waiting = vec![Arc::clone(&caller)];
         let loader;
         let mut graph = GRAPH.lock();
-        // The keys of a bulk load share one loader, see `stand_for`, which sets this field under the same
+        // The keys of a bulk load share one loader, see `stand_for`, which names it under the same
         // lock.
-        loader = claim.loader.get().and_then(Weak::upgrade);
+        loader = claim.stand_in();
         let target = loader.as_deref().unwrap_or(claim);
         let target_waits_for_caller = graph.search_waiting(target, &mut waiting);
         if target_waits_for_caller {
@@ -60,7 +60,7 @@ impl Edge {
         // so that their next edge to it needs no search.
         let rank = target.rank().saturating_sub(1);
         for load in &waiting {
-            load.lowered_rank.fetch_min(rank, Ordering::Relaxed);
+            load.loader.lower_rank(rank);
         }
         graph.added += 1;
         let key = (target.id(), graph.added);
@@ -75,17 +75,17 @@ impl Claim {
     pub(in crate::engine) fn stand_for(self: &Arc<Self>, others: &[Arc<Self>]) {
         let graph = GRAPH.lock();
         for other in others {
-            other.loader.get_or_init(|| Arc::downgrade(self));
+            other.set_stand_in(self);
         }
         // Edges that exist already are listed under the ids of the other claims. A search must follow them
         // too.
         let joined = others.iter().map(|other| other.id()).filter(|id| graph.joiners(*id).next().is_some());
-        let _ = self.rare_or_new().joined_early.set(joined.collect());
+        self.set_joined_early(joined.collect());
     }
 
     /// The rank of the load, see the module. Call it under the lock of the graph.
     fn rank(&self) -> u64 {
-        self.id().min(self.lowered_rank.load(Ordering::Relaxed))
+        self.id().min(self.loader.lowered_rank())
     }
 }
 
@@ -118,8 +118,7 @@ impl Graph {
             if loader.id() == wanted.id() {
                 return true;
             }
-            let joined_early = loader.rare().and_then(|rare| rare.joined_early.get()).into_iter().flatten();
-            for id in joined_early.copied().chain([loader.id()]) {
+            for id in loader.joined_early().iter().copied().chain([loader.id()]) {
                 waiting.extend(self.joiners(id).filter_map(Weak::upgrade));
             }
         }

@@ -6,9 +6,8 @@
 //! | file | contains |
 //! |---|---|
 //! | `loading.rs` | the loads of nested calls: what their loaders read, and what the loader around them learns of that |
-//! | `own_writes.rs` | loaders whose own writes keep their values out of the cache |
 //! | `reading.rs` | rule 2: what a call inside a loader tracks |
-//! | `short_lives.rs` | values that rarely last, because of a deadline or a cache that their loader reads |
+//! | `recursion.rs` | whether a load is a part of a recursion, and what that has kept for it |
 //! | `states.rs` | the *states* of a recursion: the values that it has loaded |
 //! | `tracking.rs` | how a loader leaves calls out of its dependencies, and how a loader or a write takes other tasks in |
 //! | `writing.rs` | rule 1: a change of a cache reaches the entries that were made of it |
@@ -18,67 +17,57 @@
 pub(super) mod cycles;
 pub(super) mod deadlock;
 mod loading;
-mod own_writes;
 mod reading;
-mod short_lives;
+pub(super) mod recursion;
 mod states;
 mod tracking;
 mod writing;
 
+use std::sync::OnceLock;
+
 use super::Engine;
 use crate::base::sync::Arc;
-use crate::dependency::{Dependent, KeyVersionTable};
+use crate::dependency::KeyVersionTable;
 
 pub(crate) use reading::track_stale;
 pub(crate) use tracking::tracked_in;
 pub use tracking::{tracked, tracked_sync, untracked, untracked_sync};
 
-impl Engine {
+/// Exists if the cache has nested calls, or gets values from other processes.
+#[derive(Default)]
+pub(super) struct LazyVersionTable(OnceLock<Arc<KeyVersionTable>>);
+
+/// Tracks what loaders read from one cache, and tells the entries that were made of it of each change.
+#[derive(Clone, Copy)]
+pub(crate) struct Tracker<'a> {
+    pub(in crate::engine) engine: &'a Engine,
+}
+
+impl<'a> Tracker<'a> {
     /// The key version table, which the first call creates. From then on, each change of the cache is
     /// recorded there.
     #[inline]
-    pub(crate) fn version_table(&self) -> &Arc<KeyVersionTable> {
-        self.version_table.get().unwrap_or_else(|| self.open_version_table())
+    pub(crate) fn version_table(self) -> &'a Arc<KeyVersionTable> {
+        self.engine.version_table.0.get().unwrap_or_else(|| self.open_version_table())
     }
 
     /// The key version table, without creating it. `None` until the cache needs one.
-    pub(crate) fn known_version_table(&self) -> Option<&Arc<KeyVersionTable>> {
-        self.version_table.get()
+    #[inline]
+    pub(crate) fn known_version_table(self) -> Option<&'a Arc<KeyVersionTable>> {
+        self.engine.version_table.0.get()
     }
 
     #[cold]
-    fn open_version_table(&self) -> &Arc<KeyVersionTable> {
+    fn open_version_table(self) -> &'a Arc<KeyVersionTable> {
         // The table is created before `OnceLock` locks, because the models cannot schedule a thread that
         // waits for a lock of `std`.
         let version_table = KeyVersionTable::new(
-            Arc::clone(&self.config.clock),
-            self.config.sharing.lease.as_ref(),
-            Arc::clone(&self.reader_leases),
-            Arc::clone(&self.windows) as _,
-            Arc::clone(&self.validity.tags.log),
+            Arc::clone(&self.engine.config.clock),
+            self.engine.config.sharing.lease.as_ref(),
+            self.engine.leases.of_readers(),
+            Arc::clone(&self.engine.windows) as _,
+            Arc::clone(&self.engine.validity.tags.log),
         );
-        self.version_table.get_or_init(|| Arc::new(version_table))
-    }
-}
-
-impl Dependent for Engine {
-    fn check_again(&self) {
-        self.validity.check_again();
-        self.sweep.record_dead();
-    }
-}
-
-impl Drop for Engine {
-    /// Invalidates the entries of other caches that were made of this one. Later invalidations could no
-    /// longer reach them. Other processes get the targets that are still pending.
-    fn drop(&mut self) {
-        // A model that has failed must take no more locks.
-        if cfg!(hydracache_shuttle) && std::thread::panicking() {
-            return;
-        }
-        self.publish_delayed_at_end();
-        if let Some(version_table) = self.version_table.get() {
-            version_table.close(|| self.validity.next_seq());
-        }
+        self.engine.version_table.0.get_or_init(|| Arc::new(version_table))
     }
 }

@@ -21,11 +21,11 @@
 
 use std::sync::atomic::Ordering::Relaxed;
 
+use super::recursion::Recursion;
 use crate::base::sync::Arc;
 use crate::base::time::clock::Tick;
 use crate::dependency::{Dependencies, Kind, has_prefix, name_prefix};
 use crate::engine::Engine;
-use crate::engine::claims::claim::Claim;
 use crate::engine::claims::recursion::{Expired, KeptState, Recursions, States};
 use crate::engine::new_entry::{BYTES_PER_ENTRY, weigh_unnoticed};
 use crate::entry::{Entry, Reach};
@@ -103,21 +103,21 @@ impl Room {
     }
 }
 
-impl Claim {
+impl<'a> Recursion<'a> {
     /// `None` unless the load is inside another one of its function.
     #[inline]
-    fn as_state(&self) -> Option<&Recursions> {
-        let recursions = self.recursions.get()?;
+    fn as_state(self) -> Option<&'a Recursions> {
+        let recursions = self.claim.loader.recursions()?;
         // Raw keys count as one function if they share their first segment, which may be a coincidence.
-        let is_sure = self.tags.have_namespace();
+        let is_sure = self.claim.tags.have_namespace();
         if recursions.is_deep(is_sure) { Some(recursions) } else { None }
     }
 
-    fn room(&self) -> Room {
-        if let Some(own) = self.engine.memory.partitions.of(self.key.as_key()) {
+    fn room(self) -> Room {
+        if let Some(own) = self.claim.engine.memory.partitions.of(self.claim.key.as_key()) {
             return Room::OfFunction(own.size);
         }
-        let config = self.engine.config();
+        let config = self.claim.engine.config();
         if !config.in_bytes {
             Room::Default
         } else if config.capacity == 0 {
@@ -129,8 +129,8 @@ impl Claim {
     }
 
     /// How many large states a recursion keeps while it has needed none twice.
-    fn latest_states(&self) -> u64 {
-        let config = self.engine.config();
+    fn latest_states(self) -> u64 {
+        let config = self.claim.engine.config();
         let is_capacity_in_entries = !config.in_bytes && config.capacity != 0;
         if !is_capacity_in_entries {
             return FEW_STATES;
@@ -142,14 +142,14 @@ impl Claim {
     /// How many states the recursion may keep now. `None` if only their weight limits them, because they are
     /// small, or one was needed twice.
     #[inline]
-    fn most_states(&self, owner: &States) -> Option<usize> {
+    fn most_states(self, owner: &States) -> Option<usize> {
         if owner.reuse.is_in_doubt() { self.latest_states().try_into().ok() } else { None }
     }
 
     /// Protects the entry of a state from eviction. Call it right after the entry was stored, under the same
     /// lock of its key.
     #[inline]
-    pub(in crate::engine) fn pin_state(&self, entry: &Arc<Entry>, displaced: &mut Displaced) {
+    pub(in crate::engine) fn pin_state(self, entry: &Arc<Entry>, displaced: &mut Displaced) {
         if let Some(recursions) = self.as_state() {
             self.pin(recursions, entry, displaced);
         }
@@ -157,7 +157,7 @@ impl Claim {
 
     /// Pins an entry, and unpins the oldest ones above the limits. Those go to `displaced`, because no value
     /// may be dropped under the lock of the key.
-    fn pin(&self, recursions: &Recursions, entry: &Arc<Entry>, displaced: &mut Displaced) {
+    fn pin(self, recursions: &Recursions, entry: &Arc<Entry>, displaced: &mut Displaced) {
         let room = self.room();
         let owner = recursions.outermost_states();
         // `States::end` sets `has_ended` before it takes this lock. So no pin is added after it has removed
@@ -167,8 +167,8 @@ impl Claim {
         if has_own_size || owner.has_ended.load(Relaxed) {
             return;
         }
-        let pins = pins.get_or_insert_with(|| self.engine.memory.new_pins());
-        pins.add(self.key.clone(), entry, room.weigh(entry, recursions.states()));
+        let pins = pins.get_or_insert_with(|| self.claim.engine.memory.new_pins());
+        pins.add(self.claim.key.clone(), entry, room.weigh(entry, recursions.states()));
         pins.trim(room.spare(), |entry| displaced.take(entry));
         if let Some(most) = self.most_states(owner) {
             // A pinned state that has had a hit shows that the recursion does need states twice.
@@ -180,47 +180,51 @@ impl Claim {
     }
 
     /// Lets the recursion around this load, if there is one, keep an entry that no look-up will find.
-    pub(crate) fn keep_for_recursion(&self, entry: &Arc<Entry>) {
+    pub(crate) fn keep(self, entry: &Arc<Entry>) {
         self.keep_state(entry, None);
     }
 
-    /// The same for an entry that is not stored because it is made of a refused value.
+    /// Keeps an entry that is not stored because it is made of a refused value, unless it is cheap to reload.
     #[cold]
-    pub(crate) fn keep_refused_for_recursion(&self, entry: &Arc<Entry>) {
+    pub(crate) fn keep_refused(self, entry: &Arc<Entry>) {
         if !is_cheap_to_reload(entry) {
             self.keep_state(entry, None);
         }
     }
 
-    /// The same for an entry that has expired before its load has ended, which is `now`.
-    pub(crate) fn keep_expired_for_recursion(&self, entry: &Arc<Entry>, now: Tick) {
-        let Some(recursions) = self.recursion() else { return };
+    /// Keeps an entry that expired while it was loading, so that the recursion need not load it again. `now` is
+    /// the end of that load.
+    pub(crate) fn keep_expired(self, entry: &Arc<Entry>, now: Tick) {
+        let Some(recursions) = self.if_deep() else { return };
         if is_cheap_to_reload(entry) {
             return;
         }
-        recursions.outermost_states().longest_load.fetch_max(now.nanos_since(self.read_stamp.at), Relaxed);
+        recursions
+            .outermost_states()
+            .longest_load
+            .fetch_max(now.nanos_since(self.claim.read_stamp.at), Relaxed);
         self.keep_state(entry, Some(Arc::new(Expired::new(entry, now))));
     }
 
-    fn keep_state(&self, entry: &Arc<Entry>, expired: Option<Arc<Expired>>) {
+    fn keep_state(self, entry: &Arc<Entry>, expired: Option<Arc<Expired>>) {
         // An entry that can be weighed has the weight 0 only if the cache has refused it for its size.
-        let is_too_large =
-            entry.weight() == 0 && (self.settings.weight.is_some() || entry.stored.has_weight());
+        let is_too_large = entry.weight() == 0
+            && (self.claim.options.settings.weight.is_some() || entry.stored.has_weight());
         if is_too_large {
             return;
         }
-        let Some(recursions) = self.recursion() else { return };
+        let Some(recursions) = self.if_deep() else { return };
         let room = self.room();
         let weight = room.weigh(entry, recursions.states());
         let most = self.most_states(recursions.outermost_states()).unwrap_or(usize::MAX);
         let state = KeptState { entry: Arc::clone(entry), expired };
-        recursions.keep(&self.key, state, weight, (room.spare(), most));
+        recursions.keep(&self.claim.key, state, weight, room.spare(), most);
     }
 
     /// Unpins the states, if this is the outermost load. Call it without a lock, because it may drop values.
     #[inline]
-    pub(in crate::engine) fn end_recursion(&self) {
-        if let Some(all) = self.recursions.get()
+    pub(in crate::engine) fn end(self) {
+        if let Some(all) = self.claim.loader.recursions()
             && all.is_outermost()
         {
             all.states().end();
@@ -230,7 +234,7 @@ impl Claim {
     /// Counts the outcome of the load if it is a state. Call it for an outcome that may be cached, after the
     /// waiters were woken, because it may measure the value.
     #[inline]
-    pub(crate) fn count_state(&self, entry: &Entry) {
+    pub(crate) fn count_state(self, entry: &Entry) {
         if let Some(recursions) = self.as_state() {
             self.count_in(recursions, entry);
         }
@@ -238,7 +242,7 @@ impl Claim {
 
     /// Adds a state to the number and the weight of its recursion. A recursion that grows large gets coarser
     /// dependencies, and one that outgrows its room is reported.
-    fn count_in(&self, recursions: &Recursions, entry: &Entry) {
+    fn count_in(self, recursions: &Recursions, entry: &Entry) {
         let states = recursions.states();
         let reuse = &recursions.outermost_states().reuse;
         let room = self.room();
@@ -257,12 +261,13 @@ impl Claim {
         if reuse.is_in_doubt() {
             // Only the latest states are kept, so no weight adds up. A key that is loaded twice ends the
             // doubt.
-            reuse.record_load(self.key.hash_value());
+            reuse.record_load(self.claim.key.hash_value());
             return;
         }
         // Up to its capacity, the cache holds all values that count as one entry anyway.
-        let fits =
-            matches!(room, Room::Default) && entry.weight() <= 1 && count <= self.engine.config().capacity;
+        let fits = matches!(room, Room::Default)
+            && entry.weight() <= 1
+            && count <= self.claim.engine.config().capacity;
         let weight = if fits { STATE_BYTES } else { room.weigh(entry, states) };
         let before = states.weight.fetch_add(weight, Relaxed);
         // Only one state passes each limit, so each step below is taken once.
@@ -276,20 +281,20 @@ impl Claim {
         if passes(limit) {
             let unit = if size.is_in_bytes() { "bytes" } else { "entries" };
             let why = format_args!("{count} states exceed the limit of {limit} {unit}");
-            self.report_problem(ProblemKind::LargeRecursion, &why);
+            self.claim.reporter().report_problem(ProblemKind::LargeRecursion, &why);
         }
     }
 
     /// Whether the state with this number is measured: the first one beyond those that are kept in any case,
     /// and then one in [`MEASURED`].
     #[inline]
-    fn is_sample(&self, count: u64) -> bool {
+    fn is_sample(self, count: u64) -> bool {
         count.checked_sub(self.latest_states()).is_some_and(|beyond| beyond % MEASURED == 1)
     }
 
     /// The bytes of a value, if they can be known.
-    fn measure(&self, entry: &Entry) -> Option<u64> {
-        let bytes = match self.settings.weight {
+    fn measure(self, entry: &Entry) -> Option<u64> {
+        let bytes = match self.claim.options.settings.weight {
             Some(stated) => stated.into(),
             None if entry.stored.may_own_memory() => weigh_unnoticed(&entry.stored, Reach::SHALLOW)? as u64,
             None => size_of_val(&entry.stored) as u64,
@@ -299,9 +304,9 @@ impl Claim {
 
     /// From now on, a state depends on all keys of its function, and not on each state that it has read.
     #[cold]
-    fn depend_on_all_keys(&self, states: &States) {
-        let key = self.key.as_str();
-        let Some(table) = self.engine.known_version_table() else { return };
+    fn depend_on_all_keys(self, states: &States) {
+        let key = self.claim.key.as_str();
+        let Some(table) = self.claim.engine.tracker().known_version_table() else { return };
         // A second tier needs the exact names.
         if table.keeps_exact_names() {
             return;
@@ -314,8 +319,8 @@ impl Claim {
 
     /// The version on which the loader depends in place of that of `key`, in a large recursion.
     #[inline]
-    pub(super) fn version_of_all_keys(&self, engine: &Engine, key: &str) -> Option<&Arc<TagVersion>> {
-        let mut all = self.recursions.get()?.states_in(engine.id());
+    pub(super) fn version_of_all_keys(self, engine: &Engine, key: &str) -> Option<&'a Arc<TagVersion>> {
+        let mut all = self.claim.loader.recursions()?.states_in(engine.id());
         all.find_map(|(prefix, states)| match states.all_keys.get() {
             Some(version) if has_prefix(key, prefix) => Some(version),
             _ => None,
@@ -324,8 +329,8 @@ impl Claim {
 
     /// Returns the dependencies of an earlier state in place of `own`, if they are the same. So the states of
     /// a large recursion share one allocation.
-    pub(super) fn share_dependencies(&self, own: Arc<Dependencies>) -> Arc<Dependencies> {
-        let Some(recursions) = self.recursions.get() else { return own };
+    pub(super) fn share_dependencies(self, own: Arc<Dependencies>) -> Arc<Dependencies> {
+        let Some(recursions) = self.claim.loader.recursions() else { return own };
         let states = recursions.states();
         // Until states depend on all keys, each has read other keys.
         if states.all_keys.get().is_none() {

@@ -16,7 +16,7 @@ pub(crate) use self::settings::{EntrySettings, Inherits};
 pub(crate) use self::spec::{EntrySpec, Life};
 pub(crate) use self::validation::{MAX_TTL, check_computed, check_idle, check_jitter, check_lag, check_ttl};
 pub(crate) use self::weight::MOST_ENTRIES_OF_VALUE;
-pub(super) use self::weight::{BYTES_PER_ENTRY, weigh_unnoticed};
+pub(super) use self::weight::{BYTES_PER_ENTRY, weigh_unnoticed, with_overhead};
 use super::{Engine, ReadStamp};
 use crate::base::error::Error;
 use crate::base::fault_injection::{PlantedBug, planted};
@@ -29,19 +29,25 @@ use crate::key::tag::entities::learned;
 use crate::key::tag::{EntryTags, Tag, TagVersion};
 use crate::lease::Near;
 
-impl Engine {
+/// Makes the entries of one cache from options and values.
+#[derive(Clone, Copy)]
+pub(crate) struct EntryMaker<'a> {
+    pub(in crate::engine) engine: &'a Engine,
+}
+
+impl EntryMaker<'_> {
     /// A `DbCache` without the entity takes `users:all` for a row, and so does not
     /// invalidate its members. In a shared cache, they therefore keep the tag of such a collection.
     #[inline]
-    pub(crate) fn add_collections_with_colon(&self, tags: &mut EntryTags) {
-        if self.remote().is_some() {
+    pub(crate) fn add_collections_with_colon(self, tags: &mut EntryTags) {
+        if self.engine.remote().is_some() {
             tags.add_collections_with_colon();
         }
     }
 
     /// Adds the tags of a value, an absence or an error. A tag that is too long is left out, and reported.
     #[inline]
-    pub(crate) fn add_tags_of_outcome(&self, tags: &mut EntryTags, new: &[Tag]) -> Result<(), Error> {
+    pub(crate) fn add_tags_of_outcome(self, tags: &mut EntryTags, new: &[Tag]) -> Result<(), Error> {
         let added = tags.add_of_value(new);
         if added.is_err() {
             // No write can name a tag that is too long, so nothing that is made of the value may be stored.
@@ -53,7 +59,7 @@ impl Engine {
 
     /// Validates options and their tags.
     pub(crate) fn spec(
-        &self,
+        self,
         options: &CacheOptions,
         namespace: Option<Arc<TagVersion>>,
         version: u32,
@@ -73,7 +79,7 @@ impl Engine {
     /// Builds an entry, and empties `spec`. `Err` contains the entry too, together with the reason why it
     /// must not be stored.
     pub(crate) fn entry(
-        &self,
+        self,
         key: Key<'_>,
         new: Unfinished,
         read_stamp: ReadStamp,
@@ -92,7 +98,7 @@ impl Engine {
         let windows = spec.windows.take();
         let settings = &spec.settings;
         let Times { created, fresh_until, .. } = spec.times(read_stamp);
-        let mut near = self.near(read_stamp, &spec.copy_use, spec.markers.take());
+        let mut near = self.engine.near(read_stamp, &spec.copy_use, spec.markers.take());
         if let Some(end) = spec.provisional_until
             && !planted(PlantedBug::ProvisionalValueStays)
         {
@@ -100,7 +106,7 @@ impl Engine {
         }
         if let Some(windows) = &windows {
             // The sweeper learns a window from the claim of a load, but a `put` has no claim.
-            self.stale_window(&spec.tags).extend_to(windows.within(&LoadPolicy::NONE).keep());
+            self.engine.stale_window(&spec.tags).extend_to(windows.within(&LoadPolicy::NONE).keep());
         }
         let parts = EntryParts {
             stamp,
@@ -119,9 +125,9 @@ impl Engine {
             tags: std::mem::take(&mut spec.tags),
         };
         // The time to idle starts now and not at the start of the load, which may have taken long.
-        let now = if parts.idle == 0 { at } else { self.now() };
+        let now = if parts.idle == 0 { at } else { self.engine.now() };
         let entry = new.finish(parts, now);
-        self.sweep.record_expiring(self.kept_until(&entry));
+        self.engine.sweep.record_expiring(self.engine.kept_until(&entry));
         match weight {
             Ok(_) => Ok(entry),
             Err(error) => Err((entry, error)),
@@ -131,9 +137,9 @@ impl Engine {
     /// Invalidates the tags such as `sale:*` that were first used after the source was read. The write of a
     /// sale in between did not know such a tag, and has not invalidated it.
     #[cold]
-    fn end_learned_tags(&self, tags: &EntryTags) {
+    fn end_learned_tags(self, tags: &EntryTags) {
         for tag in tags.names().filter(|tag| learned::has_tag(tag)) {
-            self.end_tag(tag);
+            self.engine.writer().end_tag(tag);
         }
     }
 }

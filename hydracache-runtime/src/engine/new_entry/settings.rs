@@ -3,10 +3,10 @@
 use std::sync::LazyLock;
 use std::time::Duration;
 
+use super::EntryMaker;
 use super::validation::{check_idle, check_jitter, check_lag, check_ttl, lifetimes_without_value};
 use crate::base::error::Error;
 use crate::base::sync::fork::process_id;
-use crate::engine::Engine;
 use crate::entry::database::Database;
 use crate::entry::load_policy::nanos;
 use crate::entry::options::{Absent, CacheOptions, NONE_TTL, Ttl};
@@ -113,18 +113,20 @@ pub(crate) enum Inherits {
     All,
 }
 
-impl Engine {
+impl EntryMaker<'_> {
     /// Validates options, and fills their gaps with the defaults of the cache.
     #[allow(clippy::inline_always, reason = "each miss calls it")]
     #[inline(always)]
-    pub(crate) fn settings(&self, options: &CacheOptions, version: u32) -> Result<EntrySettings, Error> {
-        let jitter = options.jitter.map_or(Ok(self.config.jitter), check_jitter)?;
+    pub(crate) fn settings(self, options: &CacheOptions, version: u32) -> Result<EntrySettings, Error> {
+        let jitter = options.jitter.map_or(Ok(self.engine.config.jitter), check_jitter)?;
         // Only the system clock gets random jitter, so tests with a manual clock are repeatable.
-        let is_random = jitter != 0 && self.config.system_clock.is_some();
+        let is_random = jitter != 0 && self.engine.config.system_clock.is_some();
         let (absent, errors) = lifetimes_without_value(options)?;
         Ok(EntrySettings {
             ttl: self.resolve_ttl(options.ttl)?,
-            idle: options.idle.map_or(Ok(self.config.time_to_idle), |idle| check_idle(idle).map(Some))?,
+            idle: options
+                .idle
+                .map_or(Ok(self.engine.config.time_to_idle), |idle| check_idle(idle).map(Some))?,
             jitter,
             jitter_seed: if is_random { seed_of_process() } else { 0 },
             absent,
@@ -148,10 +150,10 @@ impl Engine {
 
     /// The time to live that an option means in this cache. `None` if there is no limit.
     #[inline]
-    pub(crate) fn resolve_ttl(&self, ttl: Ttl) -> Result<Option<Duration>, Error> {
+    pub(crate) fn resolve_ttl(self, ttl: Ttl) -> Result<Option<Duration>, Error> {
         match ttl {
-            Ttl::Inherited => Ok(self.config.default_ttl),
-            Ttl::InheritedOr(span) => Ok(self.config.default_ttl.or(Some(span))),
+            Ttl::Inherited => Ok(self.engine.config.default_ttl),
+            Ttl::InheritedOr(span) => Ok(self.engine.config.default_ttl.or(Some(span))),
             Ttl::Unlimited => Ok(None),
             Ttl::Limited(span) | Ttl::OfModule(span) => check_ttl(span).map(Some),
         }

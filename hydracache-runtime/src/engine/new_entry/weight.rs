@@ -2,11 +2,11 @@
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
+use super::EntryMaker;
 use super::spec::EntrySpec;
 use crate::base::error::{Error, ErrorKind};
 use crate::base::sync::Arc;
 use crate::dependency::Dependencies;
-use crate::engine::Engine;
 use crate::entry::content::Content;
 use crate::entry::{Reach, Unfinished};
 use crate::key::tag::EntryTags;
@@ -38,12 +38,12 @@ pub(in crate::engine) fn weigh_unnoticed(content: &dyn Content, reach: Reach) ->
     catch_unwind(AssertUnwindSafe(|| content.weigh(reach))).ok()?.ok()
 }
 
-impl Engine {
+impl EntryMaker<'_> {
     /// Whether the entry of a key counts with its bytes, and not as one.
     #[inline]
-    pub(crate) fn is_in_bytes(&self, key: Key<'_>) -> bool {
-        let partitions = &self.memory.partitions;
-        let in_bytes = self.config.in_bytes;
+    pub(crate) fn is_in_bytes(self, key: Key<'_>) -> bool {
+        let partitions = &self.engine.memory.partitions;
+        let in_bytes = self.engine.config.in_bytes;
         // Most caches count no bytes anywhere, and are spared the search for the function of the key.
         if !in_bytes && !partitions.any_is_in_bytes() {
             return false;
@@ -56,15 +56,15 @@ impl Engine {
 
     /// As how many entries a new one counts, where the capacity is in entries.
     #[inline]
-    pub(super) fn count_entries(&self, key: Key<'_>, new: &Unfinished, spec: &EntrySpec) -> u32 {
-        let is_one =
-            !self.config.has_default_size || (spec.settings.weight.is_none() && new.content().is_flat());
+    pub(super) fn count_entries(self, key: Key<'_>, new: &Unfinished, spec: &EntrySpec) -> u32 {
+        let is_one = !self.engine.config.has_default_size
+            || (spec.settings.weight.is_none() && new.content().is_flat());
         if is_one { 1 } else { self.count_by_bytes(key, new, spec) }
     }
 
     #[inline(never)]
-    fn count_by_bytes(&self, key: Key<'_>, new: &Unfinished, spec: &EntrySpec) -> u32 {
-        let has_own_size = self.memory.partitions.of(key).is_some();
+    fn count_by_bytes(self, key: Key<'_>, new: &Unfinished, spec: &EntrySpec) -> u32 {
+        let has_own_size = self.engine.memory.partitions.of(key).is_some();
         if has_own_size {
             return 1;
         }
@@ -81,14 +81,14 @@ impl Engine {
     /// The bytes of a new entry. Fails if its value cannot be weighed, or if it is larger than its function
     /// or its cache allows.
     #[inline(never)]
-    pub(super) fn weigh(&self, key: Key<'_>, new: &Unfinished, spec: &EntrySpec) -> Result<u32, Error> {
-        let own_size = self.memory.partitions.of(key).map(|own| own.size.weight());
+    pub(super) fn weigh(self, key: Key<'_>, new: &Unfinished, spec: &EntrySpec) -> Result<u32, Error> {
+        let own_size = self.engine.memory.partitions.of(key).map(|own| own.size.weight());
         let key = key.as_str();
         let value = match spec.settings.weight {
             Some(weight) => u64::from(weight),
             None => new.content().weigh(Reach::ALL).map_err(|error| error.about(key))? as u64,
         };
-        let weight = Self::with_overhead(value, key, &spec.tags, spec.dependencies.as_ref());
+        let weight = with_overhead(value, key, &spec.tags, spec.dependencies.as_ref());
         let limit = match own_size {
             Some(size) => size,
             None => self.max_entry_weight(spec.dependencies.as_ref().map_or(0, |all| all.bytes())),
@@ -102,7 +102,7 @@ impl Engine {
         }
         let (who, options) = match own_size {
             Some(_) => ("its function".to_owned(), "its `max_bytes`"),
-            None => (format!("the cache `{}`", self.config.name), "`max_bytes` or `max_entry_bytes`"),
+            None => (format!("the cache `{}`", self.engine.config.name), "`max_bytes` or `max_entry_bytes`"),
         };
         let message = format!(
             "the entry `{}` needs {weight} bytes, but {who} accepts at most {limit} bytes per entry; raise \
@@ -112,23 +112,26 @@ impl Engine {
         Err(Error::new(ErrorKind::TooLarge, message))
     }
 
-    /// The size of an entry whose value needs this many bytes.
-    pub(in crate::engine) fn with_overhead(
-        value: u64,
-        key: &str,
-        tags: &EntryTags,
-        dependencies: Option<&Arc<Dependencies>>,
-    ) -> u64 {
-        let tags: usize = tags.names().map(|tag| TAG_OVERHEAD + tag.len()).sum();
-        value.saturating_add(
-            (ENTRY_OVERHEAD + key.len() + tags) as u64 + dependencies.map_or(0, |all| all.bytes()),
-        )
-    }
-
     /// The largest weight of an entry in the common store. `max_entry_bytes` is about the value, so the bytes
     /// of its `dependencies` come on top.
-    fn max_entry_weight(&self, dependencies: u64) -> u64 {
-        let store = self.memory.common().max_entry_weight();
-        self.config.max_entry_bytes.map_or(store, |limit| store.min(limit.saturating_add(dependencies)))
+    fn max_entry_weight(self, dependencies: u64) -> u64 {
+        let store = self.engine.memory.common().max_entry_weight();
+        self.engine
+            .config
+            .max_entry_bytes
+            .map_or(store, |limit| store.min(limit.saturating_add(dependencies)))
     }
+}
+
+/// The size of an entry whose value needs this many bytes.
+pub(in crate::engine) fn with_overhead(
+    value: u64,
+    key: &str,
+    tags: &EntryTags,
+    dependencies: Option<&Arc<Dependencies>>,
+) -> u64 {
+    let tags: usize = tags.names().map(|tag| TAG_OVERHEAD + tag.len()).sum();
+    value.saturating_add(
+        (ENTRY_OVERHEAD + key.len() + tags) as u64 + dependencies.map_or(0, |all| all.bytes()),
+    )
 }

@@ -9,13 +9,14 @@
 use tracing::level_filters::LevelFilter;
 use tracing::{Level, field};
 
+use super::observation::Reporter;
 use super::observation::Scope;
 use crate::base::error::unescaped;
-use crate::engine::{Engine, Initiator};
+use crate::engine::Initiator;
 use crate::event::{CacheEventKind, MissReason};
 use crate::key::{Key, KeyRef, namespace_of_function};
 
-impl Engine {
+impl Reporter<'_> {
     /// A quick test: `false` if no subscriber wants any line at this level.
     #[inline]
     pub(super) fn may_trace() -> bool {
@@ -23,31 +24,31 @@ impl Engine {
     }
 
     /// Makes hits leave the thread-local caches while the log wants their lines.
-    pub(in crate::engine) fn follow_log_level(&self) {
-        let was_logged = self.events.watched().is_logged();
+    pub(in crate::engine) fn follow_log_level(self) {
+        let was_logged = self.engine.events.watched().is_logged();
         // This thread does not see a subscriber that is set for another one, so only the level ends it.
         let is_logged = Self::may_trace() && (was_logged || tracing::event_enabled!(Level::TRACE));
         if is_logged != was_logged {
-            self.events.log_reads(is_logged);
+            self.engine.events.log_reads(is_logged);
         }
     }
 
     #[cold]
-    pub(super) fn trace_hit(&self, kind: CacheEventKind, key: KeyRef<'_>) {
+    pub(super) fn trace_hit(self, kind: CacheEventKind, key: KeyRef<'_>) {
         let reason = match kind {
             CacheEventKind::Hit => "fresh",
             CacheEventKind::StaleServed => "stale",
             _ => return,
         };
         let function = function_of(key.as_str());
-        tracing::trace!(cache = self.config.name, function, entry = number_of(key), reason, "hit");
+        tracing::trace!(cache = self.engine.config.name, function, entry = number_of(key), reason, "hit");
     }
 
     #[cold]
-    pub(super) fn trace_miss(&self, key: KeyRef<'_>, is_forced: bool) {
+    pub(super) fn trace_miss(self, key: KeyRef<'_>, is_forced: bool) {
         self.follow_log_level();
         tracing::trace!(
-            cache = self.config.name,
+            cache = self.engine.config.name,
             function = function_of(key.as_str()),
             entry = number_of(key),
             reason = self.reason_for_log(key, is_forced).map_or("absent", MissReason::name),
@@ -56,17 +57,19 @@ impl Engine {
     }
 
     /// `None` if the key has no entry, and no observer knows why.
-    fn reason_for_log(&self, key: KeyRef<'_>, is_forced: bool) -> Option<MissReason> {
-        if is_forced || self.validity.is_off() {
+    fn reason_for_log(self, key: KeyRef<'_>, is_forced: bool) -> Option<MissReason> {
+        if is_forced || self.engine.validity.is_off() {
             return Some(MissReason::Bypassed);
         }
-        let Some(entry) = self.memory.peek(key) else { return self.observer()?.why_absent(self, key) };
-        let now = self.now();
-        Some(if !self.validity.is_valid(&entry) || entry.provisional_until() <= now {
+        let Some(entry) = self.engine.memory.peek(key) else {
+            return self.observer()?.why_absent(self.engine, key);
+        };
+        let now = self.engine.now();
+        Some(if !self.engine.validity.is_valid(&entry) || entry.provisional_until() <= now {
             MissReason::Invalidated
         } else if !entry.is_fresh(|| now) {
             MissReason::Expired
-        } else if self.is_hidden(key, &entry) {
+        } else if self.engine.windows.is_hidden(key, &entry) {
             MissReason::Hidden
         } else {
             MissReason::Bypassed
@@ -74,7 +77,7 @@ impl Engine {
     }
 
     #[cold]
-    pub(super) fn trace_invalidation(&self, scope: Scope, target: Key<'_>, by: Initiator<'_>) {
+    pub(super) fn trace_invalidation(self, scope: Scope, target: Key<'_>, by: Initiator<'_>) {
         let text = target.as_str();
         let reason = match scope {
             Scope::Tag if crate::key::tag::Reserved::is_internal(text) => return,
@@ -91,9 +94,9 @@ impl Engine {
             Initiator::Caller | Initiator::Refresh | Initiator::Sweep => (None, None),
         };
         tracing::trace!(
-            cache = self.config.name,
+            cache = self.engine.config.name,
             function = if scope == Scope::Tag { None } else { function_of(text) },
-            entry = (scope == Scope::Key).then(|| number_of(self.key(target))),
+            entry = (scope == Scope::Key).then(|| number_of(self.engine.key(target))),
             reason,
             at = place,
             by = author,

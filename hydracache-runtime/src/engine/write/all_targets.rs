@@ -4,6 +4,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 
 use smallvec::SmallVec;
 
+use super::Writer;
 use super::{Announcement, TierReadPause, WriteKind};
 use crate::base::error::CacheResult;
 use crate::base::positions::Positions;
@@ -20,14 +21,14 @@ pub(crate) type InCache<'a> = (&'a Engine, &'a CacheInvalidation, Initiator<'a>)
 /// If a store of the user panics, the panic continues after all targets are applied and published.
 pub(crate) fn invalidate_all(targets: &[InCache<'_>], announcement: Announcement) -> WriteReceipt {
     write_all(WriteKind::SourceChanged, targets, announcement, &mut |_, (engine, what, by)| {
-        engine.invalidate_locally(what, by)
+        engine.writer().invalidate_locally(what, by)
     })
 }
 
 /// As [`invalidate_all`], for invalidations from an outbox, of which only a second tier is told.
 pub(crate) fn apply_all_received(targets: &[InCache<'_>]) -> WriteReceipt {
     write_all(WriteKind::Received, targets, Announcement::default(), &mut |_, (engine, what, by)| {
-        engine.invalidate_locally(what, by)
+        engine.writer().invalidate_locally(what, by)
     })
 }
 
@@ -39,7 +40,7 @@ struct Message<'a> {
     outdated: Vec<CacheInvalidation>,
 }
 
-/// Takes the steps of [`Engine::write`] for several targets: changes the memory for all of them, and only
+/// Takes the steps of `Writer::write` for several targets: changes the memory for all of them, and only
 /// then publishes. `change_memory` gets each target with its position in `targets`.
 pub(super) fn write_all(
     kind: WriteKind,
@@ -47,7 +48,7 @@ pub(super) fn write_all(
     mut announcement: Announcement,
     change_memory: &mut dyn FnMut(usize, InCache<'_>) -> CacheResult<()>,
 ) -> WriteReceipt {
-    let is_needed = |(_, (engine, what, _)): &(_, &InCache<'_>)| !engine.is_needless(what);
+    let is_needed = |(_, (engine, what, _)): &(_, &InCache<'_>)| !engine.writer().is_needless(what);
     let targets: SmallVec<_, 4> = targets.iter().enumerate().filter(is_needed).collect();
     // A load that begins between two targets could read an entry that has not had its turn. While this guard
     // lives, such a load stores nothing.
@@ -60,7 +61,11 @@ pub(super) fn write_all(
     for (position, &(engine, what, by)) in targets {
         let (at, is_new) = positions.of(engine);
         if is_new {
-            messages.push(Message { engine, _pause: engine.pause_tier_reads(), outdated: Vec::new() });
+            messages.push(Message {
+                engine,
+                _pause: engine.writer().pause_tier_reads(),
+                outdated: Vec::new(),
+            });
         }
         let applied = match catch_unwind(AssertUnwindSafe(|| change_memory(position, (engine, what, by)))) {
             Ok(applied) => applied,
@@ -70,7 +75,7 @@ pub(super) fn write_all(
                 Ok(())
             }
         };
-        if applied.is_ok() && engine.must_publish(kind) {
+        if applied.is_ok() && engine.writer().must_publish(kind) {
             messages[at].outdated.extend_from_slice(what.each());
         }
         local = local.and(applied);
@@ -79,7 +84,7 @@ pub(super) fn write_all(
     for mut message in messages {
         if !message.outdated.is_empty() {
             announcement.close_in(message.engine, &mut message.outdated);
-            let ticket = message.engine.publish_change(CacheInvalidation::Batch(message.outdated));
+            let ticket = message.engine.writer().publish_change(CacheInvalidation::Batch(message.outdated));
             receipt = receipt.and(WriteReceipt::with_ticket(Ok(()), ticket));
         }
     }
@@ -89,11 +94,11 @@ pub(super) fn write_all(
     receipt
 }
 
-impl Engine {
+impl Writer<'_> {
     /// [`invalidate_all`] in one cache.
-    pub(crate) fn invalidate_all(&self, all: &[CacheInvalidation], by: Initiator<'_>) -> WriteReceipt {
+    pub(crate) fn invalidate_all(self, all: &[CacheInvalidation], by: Initiator<'_>) -> WriteReceipt {
         invalidate_all(
-            &all.iter().map(|what| (self, what, by)).collect::<SmallVec<_, 4>>(),
+            &all.iter().map(|what| (self.engine, what, by)).collect::<SmallVec<_, 4>>(),
             Announcement::default(),
         )
     }

@@ -26,7 +26,7 @@ const MAX_PENDING: usize = 10_000;
 
 /// The pending targets of one cache.
 #[derive(Debug, Default)]
-pub(in crate::engine) struct LaggingTargets {
+pub(super) struct LaggingTargets {
     /// Spares the sweeper the lock.
     has_any: AtomicBool,
     state: PlainMutex<State>,
@@ -66,7 +66,7 @@ pub(super) struct Taken {
 impl LaggingTargets {
     /// Makes a target pending until the end of a period of `within` nanoseconds: the current one, or with a
     /// `delay`, the one that runs that much later. Returns whether too many are pending.
-    pub(super) fn add(&self, engine: &Arc<Engine>, what: CacheInvalidation, within: u64, delay: u64) -> bool {
+    pub(super) fn add(&self, engine: &Engine, what: CacheInvalidation, within: u64, delay: u64) -> bool {
         let now = engine.now();
         let time = if engine.config.system_clock.is_some() { unix_time() } else { nanos(now.on_clock()) };
         let period =
@@ -83,7 +83,7 @@ impl LaggingTargets {
         // The clock of a test may wake at once.
         drop(state);
         if is_new {
-            let waker = Waker::from(Arc::new(AtEndOfPeriod(Arc::downgrade(engine))));
+            let waker = Waker::from(Arc::new(AtEndOfPeriod(Weak::clone(&engine.this))));
             let alarm = engine.config.clock.wake_at(due.on_clock(), waker);
             if let Some(batch) = self.state.lock().batches.get_mut(&period) {
                 batch.alarm.get_or_insert(alarm);
@@ -146,7 +146,7 @@ impl Wake for AtEndOfPeriod {
         if engine.config.system_clock.is_some() && !IN_BROWSER {
             sweeper::wake();
         } else {
-            engine.send_due_invalidations();
+            engine.delayer().send_due();
         }
     }
 }

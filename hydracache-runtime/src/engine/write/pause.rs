@@ -4,7 +4,7 @@
 //! changes, and to an earlier release it is a tag that no entry has. A second tier sends no messages, so its
 //! readers ask for these tags, see `sharing/tier_protocol/pauses.rs`.
 
-use crate::engine::Engine;
+use super::in_doubt::InDoubt;
 use crate::invalidation::CacheInvalidation;
 use crate::key::tag::forms::STORED_TAG_BYTES;
 use crate::key::tag::{Reserved, starts};
@@ -16,16 +16,16 @@ const OF_KEYS: &str = "k:";
 /// What is left of a tag for the target.
 const ROOM: usize = STORED_TAG_BYTES - Reserved::Pause.text().len() - OF_TAG.len();
 
-impl Engine {
+impl InDoubt<'_> {
     /// Call it before the invalidation of `what` is published.
-    pub(super) fn publish_pause(&self, what: &CacheInvalidation) {
-        if self.remote().is_some() {
-            self.publish_change(CacheInvalidation::Tag(pause_tag(what)));
+    pub(super) fn publish_pause(self, what: &CacheInvalidation) {
+        if self.engine.remote().is_some() {
+            self.engine.writer().publish_change(CacheInvalidation::Tag(pause_tag(what)));
         }
     }
 
     /// Applies the rest of such a tag. The writer repeats the invalidation when the pause is over.
-    pub(super) fn apply_pause(&self, paused: &str) {
+    pub(super) fn apply_pause(self, paused: &str) {
         if let Some(what) = paused_by(paused) {
             self.pause_storing(&what);
         }

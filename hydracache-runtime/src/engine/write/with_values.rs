@@ -45,7 +45,7 @@ pub(crate) fn write_with_values(
             if let Some(at) = position.checked_sub(targets.len()) {
                 values[at].store();
             } else {
-                engine.invalidate_locally(what, by)?;
+                engine.writer().invalidate_locally(what, by)?;
                 for value in values.iter_mut().filter(|one| one.value.engine.id() == engine.id()) {
                     value.count_own(what);
                 }
@@ -145,7 +145,7 @@ impl Storing {
             self.spare();
         }
         let WrittenValue { engine, intent, entry, in_tier } = &mut self.value;
-        let is_stored = engine.close_intent(intent, entry.clone());
+        let is_stored = engine.writer().close_intent(intent, entry.clone());
         if !is_stored {
             // A value that may be outdated must not reach the second tier either.
             *in_tier = None;

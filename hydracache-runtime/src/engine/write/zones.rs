@@ -40,11 +40,17 @@ impl Zones {
     }
 }
 
-impl Engine {
+/// The entries that one key has in several zones, types or cases.
+#[derive(Clone, Copy)]
+pub(crate) struct Variants<'a> {
+    pub(in crate::engine) engine: &'a Engine,
+}
+
+impl Variants<'_> {
     /// Gives the entry of a key with time zones the tag of its instants. A load calls it before it takes its
     /// read stamp.
     #[inline]
-    pub(crate) fn add_zone_tag(&self, key: Key<'_>, tags: &mut EntryTags) {
+    pub(crate) fn add_zone_tag(self, key: Key<'_>, tags: &mut EntryTags) {
         if let Some(in_utc) = key.without_marks() {
             self.use_zones();
             if !may_have_marks(&in_utc) {
@@ -56,61 +62,66 @@ impl Engine {
     }
 
     /// Makes all later writes of keys invalidate the tags of their instants.
-    fn use_zones(&self) {
-        let Zones { are_in_use, since, .. } = &self.zones;
+    fn use_zones(self) {
+        let Zones { are_in_use, since, .. } = &self.engine.zones;
         if since.load(Ordering::Acquire) == 0 {
             are_in_use.store(true, Ordering::Relaxed);
             // This thread sets the flag and then takes a number. A write takes a number and then reads the
             // flag. So a write either has a lower number, or sees the flag.
-            let before = self.validity.next_seq() - 1;
+            let before = self.engine.validity.next_seq() - 1;
             let _ = since.compare_exchange(0, before, Ordering::AcqRel, Ordering::Acquire);
         }
     }
 
     /// Makes all later writes of keys in this namespace invalidate the tags of their instants.
     #[cold]
-    fn use_marks_in(&self, namespace: &str) {
-        let mut namespaces = self.zones.namespaces.lock();
+    fn use_marks_in(self, namespace: &str) {
+        let mut namespaces = self.engine.zones.namespaces.lock();
         if !namespaces.contains(namespace) {
             namespaces.insert(namespace.to_owned());
             // A write takes a number and then the lock. So it either has a lower number, or finds the name.
-            self.zones.since.fetch_max(self.validity.next_seq(), Ordering::AcqRel);
+            self.engine.zones.since.fetch_max(self.engine.validity.next_seq(), Ordering::AcqRel);
         }
     }
 
     /// Whether this cache may have entries of this key with marks. Call it after `uses_zones`.
-    fn may_have_variants(&self, in_utc: &str) -> bool {
-        may_have_marks(in_utc) || self.zones.namespaces.lock().contains(name_prefix(in_utc))
+    fn may_have_variants(self, in_utc: &str) -> bool {
+        may_have_marks(in_utc) || self.engine.zones.namespaces.lock().contains(name_prefix(in_utc))
     }
 
-    fn uses_zones(&self) -> bool {
+    fn uses_zones(self) -> bool {
         // The number is not needed. Taking it orders this write with `use_zones`, so the flag can be
         // `Relaxed`.
-        self.validity.next_seq();
-        self.zones.are_in_use.load(Ordering::Relaxed)
+        self.engine.validity.next_seq();
+        self.engine.zones.are_in_use.load(Ordering::Relaxed)
     }
 
     /// Removes the entry of a key in UTC if the key has time zones, and invalidates its entries in all other
     /// zones. That includes its own.
-    pub(crate) fn remove_other_zones(&self, key: Key<'_>, by: Initiator<'_>) {
+    pub(crate) fn remove_other_zones(self, key: Key<'_>, by: Initiator<'_>) {
         let in_utc = key.without_marks();
         if let Some(in_utc) = &in_utc {
-            self.remove_one(self.key(in_utc), by);
-            self.remove_other_versions(in_utc.into(), by);
+            self.engine.writer().remove_one(self.engine.key(in_utc), by);
+            self.engine.writer().remove_other_versions(in_utc.into(), by);
         }
         if self.uses_zones() && self.may_have_variants(in_utc.as_deref().unwrap_or_else(|| key.as_str())) {
-            self.record_ended_tag(self.validity.invalidate_tag_of_key(&tag_of_instants(key.as_str())));
+            self.engine
+                .writer()
+                .record_ended_tag(self.engine.validity.invalidate_tag_of_key(&tag_of_instants(key.as_str())));
         }
     }
 
     /// Invalidates a key in its other zones and types. Call it before a `refresh`, whose load replaces the
     /// entry of only one of them.
     #[cold]
-    pub(crate) fn end_other_variants(&self, key: &str) {
+    pub(crate) fn end_other_variants(self, key: &str) {
         let has_marks = without_zones(key).len() < key.len();
         if has_marks {
             // The invalidation is published, or the stale values would return from a second tier.
-            self.invalidate_and_publish(&CacheInvalidation::Key(key.to_owned()), Initiator::Caller).fire();
+            self.engine
+                .writer()
+                .invalidate_and_publish(&CacheInvalidation::Key(key.to_owned()), Initiator::Caller)
+                .fire();
         } else {
             self.remove_other_zones(key.into(), Initiator::Caller);
         }
@@ -119,9 +130,12 @@ impl Engine {
     /// As [`end_other_variants`](Self::end_other_variants), for a key with `IgnoreCase`, whose case variants
     /// share this tag.
     #[cold]
-    pub(crate) fn end_case_variants(&self, tag: Option<&str>) {
+    pub(crate) fn end_case_variants(self, tag: Option<&str>) {
         if let Some(tag) = tag {
-            self.invalidate_and_publish(&CacheInvalidation::Tag(tag.to_owned()), Initiator::Caller).fire();
+            self.engine
+                .writer()
+                .invalidate_and_publish(&CacheInvalidation::Tag(tag.to_owned()), Initiator::Caller)
+                .fire();
         }
     }
 }

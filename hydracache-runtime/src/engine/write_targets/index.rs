@@ -58,7 +58,13 @@ impl Index {
     /// Whether `is_wanted` holds for one of the `targets` of which this index was built. Those that cannot
     /// invalidate the name may be skipped.
     #[inline]
-    pub(super) fn any(&self, targets: &[Target], kind: Kind, text: &str, is_wanted: &dyn Fn(&Target) -> bool) -> bool {
+    pub(super) fn any(
+        &self,
+        targets: &[Target],
+        kind: Kind,
+        text: &str,
+        is_wanted: &dyn Fn(&Target) -> bool,
+    ) -> bool {
         let is_wanted = |at: &usize| is_wanted(&targets[*at]);
         let has = |map: &HashMap<SmolStr, usize>, text: &str| map.get(text).is_some_and(is_wanted);
         if self.others.iter().any(is_wanted) {
@@ -85,4 +91,3 @@ impl Index {
         }
     }
 }
-

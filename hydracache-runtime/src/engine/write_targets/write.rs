@@ -64,7 +64,12 @@ impl Write {
     }
 
     /// Whether it invalidates a value with this key, these tags or these dependencies.
-    pub(in crate::engine) fn reaches(&self, key: &str, tags: &EntryTags, dependencies: Option<&Dependencies>) -> bool {
+    pub(in crate::engine) fn reaches(
+        &self,
+        key: &str,
+        tags: &EntryTags,
+        dependencies: Option<&Dependencies>,
+    ) -> bool {
         self.reaches_name(Kind::Key, &without_version(key))
             || tags.names().any(|tag| self.reaches_name(Kind::Tag, tag))
             || dependencies.is_some_and(|all| all.any(|kind, text| self.reaches_name(kind, text)))

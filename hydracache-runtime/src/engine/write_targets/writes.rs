@@ -110,4 +110,3 @@ impl Writes {
         writes.any(|write| write.any(kind, &text, &is_same))
     }
 }
-

@@ -48,8 +48,8 @@ impl Uncached {
     /// No index leads from the name of a tag to its entries, so tags take a flush.
     fn invalidate_memory(&self) {
         match self.namespace {
-            Some(namespace) => self.cache.engine.invalidate_namespace(namespace, FEED),
-            None => self.cache.engine.flush(FEED),
+            Some(namespace) => self.cache.engine.writer().invalidate_namespace(namespace, FEED),
+            None => self.cache.engine.writer().flush(FEED),
         }
     }
 }

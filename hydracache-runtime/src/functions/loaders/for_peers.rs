@@ -78,7 +78,12 @@ pub(crate) fn report_problem(site: &'static CallSite, kind: ProblemKind, why: &E
         if let Some(state) = state
             && let Some(cache) = &state.cache
         {
-            cache.engine.report_problem(Some(state.counters()), site.escaped_namespace(), kind, why);
+            cache.engine.reporter().report_problem(
+                Some(state.counters()),
+                site.escaped_namespace(),
+                kind,
+                why,
+            );
         }
     });
 }

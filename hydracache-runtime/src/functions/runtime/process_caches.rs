@@ -10,6 +10,7 @@ use crate::cache::builder::LocalBuilder;
 use crate::engine::all_engines;
 use crate::functions::auditing;
 use crate::functions::config::HydraCacheConfig;
+use crate::functions::config::of_caches::InRuntime;
 use crate::functions::{memoized, submitted};
 
 /// Whether the environment leaves caching on. This counts as long as no runtime is installed.
@@ -43,7 +44,7 @@ impl LocalBuilder {
         memoized::log_problems();
         let cache = self.start()?;
         if !cache.engine.config().is_standalone && !is_caching_enabled() {
-            cache.engine.switch_off();
+            cache.engine.writer().switch_off();
         }
         auditing::start(&cache.engine, None);
         Ok(cache)
@@ -56,9 +57,10 @@ impl Runtime {
         if !self.is_installed() {
             return Vec::new();
         }
-        let others = all_engines()
-            .filter(|engine| !engine.config().is_standalone && engine.in_a_runtime.get().is_none());
-        others.map(|engine| HydraCache { engine }).collect()
+        let others = all_engines().filter(|engine| {
+            !engine.config().is_standalone && engine.attachments.get::<InRuntime>().is_none()
+        });
+        others.map(HydraCache::of).collect()
     }
 
     /// Applies `enabled` and `audit` to the memoized functions. Only for the installed runtime.
@@ -80,7 +82,7 @@ impl Runtime {
         }
         if !self.is_enabled() {
             for cache in &self.other_caches() {
-                cache.engine.switch_off();
+                cache.engine.writer().switch_off();
             }
         }
     }

@@ -97,7 +97,7 @@ impl Contents {
         let mut contents = Self::default();
         let mut census = Census::default();
         let ledger = Ledger::of(engine);
-        engine.visit(|key, entry, state| {
+        engine.inspector().visit(|key, entry, state| {
             census.add(entry, state);
             // The sweeper removes a dead entry within a moment.
             if state == EntryState::Dead {
@@ -124,7 +124,7 @@ impl Contents {
             if share.measured > 0 && began.elapsed() > measuring {
                 return;
             }
-            let bytes = engine.size_of(key.as_str(), entry);
+            let bytes = engine.inspector().size_of(key.as_str(), entry);
             share.measured += 1;
             share.bytes += bytes;
             contents.record_size(bytes, || Largest { key: key.to_owned(), bytes, age, entry: facts });

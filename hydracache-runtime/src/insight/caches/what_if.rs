@@ -166,7 +166,7 @@ impl WhatIf {
         let mut simulation = self.0.lock();
         let Some(running) = simulation.as_mut() else { return };
         if running.looked_at.elapsed() > ATTENTION {
-            engine.sample_below(0);
+            engine.reporter().sample_below(0);
             *simulation = None;
             return;
         }
@@ -210,14 +210,14 @@ impl Simulation {
             lost: 0,
             reads_before: 0,
             seen: 0,
-            paced: (Instant::now(), engine.stats().requests()),
+            paced: (Instant::now(), engine.inspector().stats().requests()),
             began: Instant::now(),
             counting_since: None,
             looked_at: Instant::now(),
         };
         let threshold = threshold(share);
         // Begins with the entries that are there, so that the caches fill sooner.
-        engine.visit(|key, entry, _| {
+        engine.inspector().visit(|key, entry, _| {
             // The engine samples by the upper half of the hash, and an `Access` has its upper 48 bits.
             if key.hash() >> 32 < u64::from(threshold) {
                 simulation.access(Access { key: key.hash() >> 16, weight: Some(entry.weight()) });
@@ -226,7 +226,7 @@ impl Simulation {
         simulation.seen = 0;
         // An earlier simulation may have left accesses unread.
         observe(engine).accesses().skip();
-        engine.sample_below(threshold);
+        engine.reporter().sample_below(threshold);
         simulation
     }
 
@@ -236,7 +236,7 @@ impl Simulation {
         if since.elapsed() < PACE {
             return None;
         }
-        let reads = engine.stats().requests();
+        let reads = engine.inspector().stats().requests();
         self.paced = (Instant::now(), reads);
         let rate = float(reads.saturating_sub(reads_before)) / since.elapsed().as_secs_f64();
         let wanted = share_for(engine, rate);
@@ -279,7 +279,7 @@ impl Simulation {
         self.accesses = 0;
         self.lost = 0;
         self.sizes.iter_mut().for_each(|size| size.hits = 0);
-        self.reads_before = engine.stats().requests();
+        self.reads_before = engine.inspector().stats().requests();
         self.counting_since = Some(Instant::now());
     }
 
@@ -290,7 +290,7 @@ impl Simulation {
                 ready_in_s: self.time_left().map(|left| left.as_secs().max(1)),
             };
         }
-        let reads = engine.stats().requests().saturating_sub(self.reads_before);
+        let reads = engine.inspector().stats().requests().saturating_sub(self.reads_before);
         let mut sizes = Vec::new();
         for (size, times) in self.sizes.iter().zip(TIMES) {
             let Some(capacity) = Capacity::of(engine, times) else { continue };

@@ -162,7 +162,7 @@ where
     pub(super) fn hedges_at(&self, own: &Member<K>, reason: Reason, place: usize, began: Tick) -> Tick {
         // A query with a timeout ends by itself.
         let longest = if self.load_timeout == 0 { self.wait_timeout } else { u64::MAX };
-        let usual_time = own.claim.as_deref().and_then(Claim::usual_time);
+        let usual_time = own.claim.as_deref().and_then(|claim| claim.timer().usual_time());
         // A background refresh holds no lock that the query could need.
         if own.never_hedges() || matches!(reason, Reason::Renewal(_)) {
             return Tick::NEVER;
@@ -230,5 +230,8 @@ pub(super) fn permit_until<'a>(
     claim: Option<&'a Claim>,
     deadline: Tick,
 ) -> Wait<'a, Option<Permit>> {
-    Box::pin(first_of(engine.next_permit(ExtraLoad::Hedge, claim), engine.sleep_until(deadline)))
+    Box::pin(first_of(
+        crate::engine::ExtraLoads::next_permit(engine, ExtraLoad::Hedge, claim),
+        engine.sleep_until(deadline),
+    ))
 }

@@ -20,15 +20,15 @@ impl Call {
         let key = self.claim.key.as_ref();
         if let Some(entry) = entry {
             entry.record_hits(1);
-            return engine.report_read(CacheEventKind::Hit, key, Some(entry));
+            return engine.reporter().report_read(CacheEventKind::Hit, key, Some(entry));
         }
         // A dry run reports why the cache would have missed.
         let is_forced = match self.request.mode {
             LoadMode::FromSource => !admit::is_dry_run(engine),
             mode => mode.reloads(),
         };
-        engine.tell(&Fact::Miss { function: self.claim.counters.as_ref(), key, is_forced });
-        engine.report_read(CacheEventKind::Miss, key, None);
+        engine.reporter().tell(&Fact::Miss { function: self.claim.counters.as_ref(), key, is_forced });
+        engine.reporter().report_read(CacheEventKind::Miss, key, None);
     }
 
     /// Counts the call without an event. Returns `false` if it was counted before.

@@ -15,7 +15,7 @@ impl Unanswered {
     #[inline]
     pub(in crate::load) fn begin(&mut self, claim: &Claim) {
         if frame::is_tracked() && self.0.is_none() {
-            let ttl = claim.settings.after_failure().ttl;
+            let ttl = claim.options.settings.after_failure().ttl;
             self.0 = ttl.map(|ttl| (Arc::clone(&claim.engine), claim.read_stamp.at.plus(nanos(ttl))));
         }
     }
@@ -31,7 +31,7 @@ impl Drop for Unanswered {
     #[inline]
     fn drop(&mut self) {
         if let Some((engine, end)) = &self.0 {
-            frame::with_reads(|reads| reads.track(|all| all.add_end(engine.version_table(), *end)));
+            frame::with_reads(|reads| reads.track(|all| all.add_end(engine.tracker().version_table(), *end)));
         }
     }
 }

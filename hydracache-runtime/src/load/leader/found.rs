@@ -37,10 +37,10 @@ impl Leader {
     pub(in crate::load) fn take_found(&mut self, found: Elsewhere, may_continue: bool) -> Taken {
         match found {
             Elsewhere::InMemory(entry) => {
-                self.claim.record_shared_value();
+                self.claim.reporter().record_shared_value();
                 // The waiters look again, and find the entry too.
                 self.claim.abandon(FlightResult::Abandoned);
-                self.claim.engine.track_entry(self.claim.key.as_key(), &entry);
+                self.claim.engine.tracker().track_entry(self.claim.key.as_key(), &entry);
                 Taken::Value(self.with_age(entry, Source::Joined))
             }
             Elsewhere::Found(value, found) => self.take_value(value, found, may_continue),
@@ -69,7 +69,7 @@ impl Leader {
         };
         let may_refresh = has_caller && (may_continue || left_to_caller.is_some());
         let times = described.spec.times(self.claim.read_stamp);
-        let decision = match decide(times, &self.claim.policy, found.life.read_at) {
+        let decision = match decide(times, &self.claim.options.policy, found.life.read_at) {
             // The owner has decided by the same policy.
             _ if found.source == Source::Owner => Decision::Hit,
             Decision::HitAndRefresh if !may_refresh => Decision::Hit,
@@ -83,7 +83,8 @@ impl Leader {
         // A stale value is served only while the store holds it, so that an invalidation can end it.
         let (entry, is_stored) = self.keep_older_value(value, described, found);
         let is_served = is_stored
-            && (decision != Decision::Load || (may_continue && self.claim.skips_soft_timeout(&entry)))
+            && (decision != Decision::Load
+                || (may_continue && self.claim.extra_loads().skips_soft_timeout(&entry)))
             && allows_refresh(self.claim.key.as_ref(), &entry);
         let mut meanwhile = None;
         if is_served {
@@ -110,7 +111,9 @@ impl Leader {
     /// Turns the load into a refresh of `entry`. Returns `false` if the budget allows none. A refresh that
     /// must wait for its permit gives up its claim, so that no miss waits for the queue.
     fn become_refresh(&mut self, entry: &Arc<Entry>) -> bool {
-        let Some(refreshing) = self.claim.ask_to_refresh(std::slice::from_ref(entry)) else { return false };
+        let Some(refreshing) = self.claim.extra_loads().ask_to_refresh(std::slice::from_ref(entry)) else {
+            return false;
+        };
         if refreshing.must_wait() {
             self.claim.abandon(FlightResult::Abandoned);
         } else {
@@ -129,7 +132,7 @@ impl Leader {
             if source == Source::Tier {
                 self.claim.count(Count::TierHit);
             }
-            self.claim.record_shared_value();
+            self.claim.reporter().record_shared_value();
         }
         let entry = commit(self, record);
         if let Some(id) = id {
@@ -151,7 +154,12 @@ impl Leader {
         // The `false` says that the value is not the outcome of the load.
         (found.limit)(claim, &mut spec, false);
         let built = self.user_code(|| {
-            claim.engine.entry(claim.key.as_key(), value, claim.stamp_of_older_value(), &mut spec)
+            claim.engine.entry_maker().entry(
+                claim.key.as_key(),
+                value,
+                claim.stamp_of_older_value(),
+                &mut spec,
+            )
         });
         let fits = built.is_ok();
         let (Ok(entry) | Err((entry, _))) = built;
@@ -161,7 +169,7 @@ impl Leader {
         if found.life.is_manually_expired {
             entry.end_freshness(found.life.fresh_until);
         }
-        let is_of_use = claim.engine.now() < entry.end(claim.policy.keep());
+        let is_of_use = claim.engine.now() < entry.end(claim.options.policy.keep());
         let is_wanted = fits && is_of_use && !lacks_tags && matches!(wanted, Ok(true));
         let is_stored = is_wanted
             && !self.writes.reach_entry(claim.key.as_key(), &entry)
@@ -172,9 +180,9 @@ impl Leader {
     /// Counts and returns a value of the second tier that is stale, or due for a refresh.
     fn serve_due(&self, entry: &Arc<Entry>, decision: Decision) -> Loaded {
         self.claim.count(Count::TierHit);
-        self.claim.engine.track_entry(self.claim.key.as_key(), entry);
+        self.claim.engine.tracker().track_entry(self.claim.key.as_key(), entry);
         if decision == Decision::HitAndRefresh {
-            self.claim.record_shared_value();
+            self.claim.reporter().record_shared_value();
             return self.with_age(Arc::clone(entry), Source::Tier);
         }
         track_stale(entry);

@@ -120,7 +120,7 @@ pub(crate) fn catch_up_in_cluster(engine: &Engine) -> bool {
     } else if let Some(all) = Announcements::of(engine) {
         all.found.become_blind();
         all.activity.notify(1);
-        engine.flush(Initiator::Bus);
+        engine.writer().flush(Initiator::Bus);
     }
     knows_all
 }

@@ -130,7 +130,7 @@ impl OwnWrites {
         for target in self.open.values().flat_map(|write| write.lagging.all()) {
             targets.add_first_segment(&target.what);
         }
-        for (what, why) in engine.few_delayed()? {
+        for (what, why) in engine.delayer().few()? {
             add_delayed(&mut targets, announceable(engine, &what), why);
         }
         if self.targets_of(former)?.iter().all(|target| targets.all().contains(target)) {

@@ -21,14 +21,14 @@ pub(crate) fn invalidate_here(engine: &Engine, targets: &[CacheInvalidation]) {
     let _atomic = AtomicInvalidation::new(targets.iter().map(|what| (&engine.invalidating, what)));
     for what in targets {
         // A target over the limits cannot exist in this cache.
-        outside_of_loads(|| drop(engine.invalidate_locally(what, OPEN_WRITE)));
+        outside_of_loads(|| drop(engine.writer().invalidate_locally(what, OPEN_WRITE)));
     }
 }
 
 /// Invalidates the targets of a write whose lease has ended, in all processes.
 pub(super) fn invalidate_everywhere(engine: &Engine, targets: &[OpenTarget]) {
     let all: Vec<_> = targets.iter().map(|target| target.what.clone()).collect();
-    outside_of_loads(|| engine.invalidate_all(&all, SILENT_WRITER).fire());
+    outside_of_loads(|| engine.writer().invalidate_all(&all, SILENT_WRITER).fire());
 }
 
 /// The caller may be a load, which must not count as the writer. And a store of the user may panic.
@@ -41,10 +41,10 @@ fn outside_of_loads(invalidate: impl FnOnce()) {
 /// Tells operators that a writer has fallen silent.
 pub(super) fn report(engine: &Engine, targets: &[OpenTarget]) {
     let targets = shown(targets);
-    engine.count(None, Count::RepairedWrite);
+    engine.tally.count(None, Count::RepairedWrite);
     tracing::warn!(cache = engine.config().name, targets, "repaired the write of a process that fell silent");
     let why = format_args!("a process fell silent while it wrote {targets}");
-    engine.report_problem(None, "", ProblemKind::SilentWriter, &why);
+    engine.reporter().report_problem(None, "", ProblemKind::SilentWriter, &why);
 }
 
 fn shown(targets: &[OpenTarget]) -> String {

@@ -65,7 +65,7 @@ impl Sender {
     }
 
     pub(super) fn renew(&self, engine: &Engine) {
-        engine.review_delayed();
+        engine.delayer().review();
         if !planted(PlantedBug::AnnouncementIsNotRenewed) {
             self.sending(engine, OwnWrites::renew);
         }

@@ -89,8 +89,8 @@ impl CatchingUp {
         // flush.
         let undecodable = self.undecodable.load(Ordering::Acquire);
         let number = self.flushes_begun.fetch_add(1, Ordering::SeqCst) + 1;
-        engine.count(None, Count::BusFlush);
-        engine.flush(Initiator::Bus);
+        engine.tally.count(None, Count::BusFlush);
+        engine.writer().flush(Initiator::Bus);
         self.last_flush.fetch_max(number, Ordering::SeqCst);
         self.covered.fetch_max(undecodable, Ordering::AcqRel);
     }

@@ -52,10 +52,10 @@ pub(super) async fn limit(engine: Weak<Engine>, progress: Progress, lease: Reade
 /// cache does not answer.
 fn replace_hidden_outbox(engine: &Weak<Engine>, finding: Option<&Finding>, lease: &mut Option<ReaderLease>) {
     with_engine(engine, |engine| {
-        *lease = finding.map(|_| engine.add_reader(Duration::ZERO));
-        engine.problems().remove(ProblemKind::HiddenOutbox, "bus");
+        *lease = finding.map(|_| engine.leases.add_reader(Duration::ZERO));
+        engine.reporter().problems().remove(ProblemKind::HiddenOutbox, "bus");
         if let Some(finding) = finding {
-            report!(engine.problems(), ProblemKind::HiddenOutbox, "bus", finding = finding);
+            report!(engine.reporter().problems(), ProblemKind::HiddenOutbox, "bus", finding = finding);
         }
     });
 }
@@ -65,8 +65,8 @@ fn flush(engine: &Weak<Engine>, progress: &ReadProgress, has_warned: bool) {
         if !has_warned {
             warn(engine, progress);
         }
-        engine.count(None, Count::BusFlush);
-        engine.flush(Initiator::Bus);
+        engine.tally.count(None, Count::BusFlush);
+        engine.writer().flush(Initiator::Bus);
     });
 }
 

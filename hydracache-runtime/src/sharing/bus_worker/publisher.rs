@@ -146,7 +146,7 @@ impl Publisher {
     }
 
     fn count(&self, count: Count, by: u64) {
-        with_engine(&self.engine, |engine| engine.count_by(count, by));
+        with_engine(&self.engine, |engine| engine.tally.count_by(count, by));
     }
 }
 

@@ -34,7 +34,7 @@ pub(crate) async fn catch_up(engine: &Engine, fallback: Fallback) -> bool {
     // Nobody reports the changes of copies without a lease, so this ends all from before the call.
     tier.copies.caught_up.fetch_max(began, Ordering::AcqRel);
     if may_miss_changes {
-        engine.flush(Initiator::Node(super::invalidations::TIER));
+        engine.writer().flush(Initiator::Node(super::invalidations::TIER));
     }
     read.is_ok()
 }

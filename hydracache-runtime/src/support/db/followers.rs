@@ -1,31 +1,10 @@
 //! What the follower of an outbox or a feed does to a cache.
 
-use std::any::{TypeId, type_name};
-use std::error::Error as StdError;
-use std::future::Future;
-use std::hash::Hash;
-
 use super::{Checkpoint, ReaderLease};
-use crate::audit::{replay_after_write, replay_after_write_blocking};
-use crate::base::error::{CacheResult, Error, key_preview};
-use crate::base::sync::Arc;
+use crate::base::error::CacheResult;
 use crate::cache::HydraCache;
-use crate::cache::bulk;
-use crate::cache::key_ops::view::{self, CacheView};
-use crate::cache::typed::TypedCache;
 use crate::engine::{self, Initiator};
-use crate::entry::options::CacheOptions;
-use crate::entry::value::{CacheValue, MemoryValue};
-use crate::functions::entity::CacheEntity;
-use crate::functions::entity::in_types::Sight;
-use crate::functions::entity::shown::shape_of;
-use crate::functions::submitted;
 use crate::invalidation::CacheInvalidation;
-use crate::invalidation::receipt::WriteReceipt;
-use crate::key::KeyRoom;
-use crate::key::tag::{Reserved, Tag, entities};
-use crate::load::admit;
-use crate::load::background::Adoptable;
 use crate::sharing;
 
 /// Applies an invalidation of another process. Does not publish it on the bus.
@@ -38,7 +17,7 @@ pub fn apply_from_elsewhere(
     what: &CacheInvalidation,
     publisher: &str,
 ) -> CacheResult<()> {
-    cache.engine.apply_received(what, publisher)
+    cache.engine.writer().apply_received(what, publisher)
 }
 
 /// As [`apply_from_elsewhere`], for several invalidations, each with its publisher. They act as one, also in
@@ -59,7 +38,7 @@ pub fn apply_all_from_elsewhere(all: &[(HydraCache, CacheInvalidation, String)])
 ///
 /// A key or a tag that is too long.
 pub fn apply_to_memory(cache: &HydraCache, what: &CacheInvalidation, publisher: &str) -> CacheResult<()> {
-    cache.engine.invalidate_locally(what, Initiator::Node(publisher))
+    cache.engine.writer().invalidate_locally(what, Initiator::Node(publisher))
 }
 
 /// The checkpoint with this name in the second tier of a cache. `None` without a tier.
@@ -81,5 +60,5 @@ pub fn lose_follower(cache: &HydraCache, database: u64) {
 
 /// From now on, the cache answers only while the lease is valid.
 pub fn add_reader(cache: &HydraCache, max_lag: std::time::Duration) -> ReaderLease {
-    cache.engine.add_reader(max_lag)
+    cache.engine.leases.add_reader(max_lag)
 }

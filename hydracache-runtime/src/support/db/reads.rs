@@ -1,32 +1,24 @@
 //! Reads of query results, and the loads behind them.
 
-use std::any::{TypeId, type_name};
 use std::error::Error as StdError;
 use std::future::Future;
 use std::hash::Hash;
 
-use super::{Accepts, Bypass, KeyBuf, PerEntryOptions, ProblemKind, ReadStamp, ReadThrough, Request, ValueHook};
-use crate::audit::{replay_after_write, replay_after_write_blocking};
+use super::{
+    Accepts, Bypass, KeyBuf, PerEntryOptions, ProblemKind, ReadStamp, ReadThrough, Request, ValueHook,
+};
 use crate::base::error::{CacheResult, Error, key_preview};
-use crate::base::sync::Arc;
 use crate::cache::HydraCache;
 use crate::cache::bulk;
 use crate::cache::key_ops::view::{self, CacheView};
 use crate::cache::typed::TypedCache;
-use crate::engine::{self, Initiator};
+use crate::engine::{self};
 use crate::entry::options::CacheOptions;
 use crate::entry::value::{CacheValue, MemoryValue};
-use crate::functions::entity::CacheEntity;
-use crate::functions::entity::in_types::Sight;
-use crate::functions::entity::shown::shape_of;
-use crate::functions::submitted;
-use crate::invalidation::CacheInvalidation;
-use crate::invalidation::receipt::WriteReceipt;
 use crate::key::KeyRoom;
-use crate::key::tag::{Reserved, Tag, entities};
+use crate::key::tag::Tag;
 use crate::load::admit;
 use crate::load::background::Adoptable;
-use crate::sharing;
 
 /// The hit path: returns the value if it is fresh and accepted. `write` writes the whole key, including the
 /// namespace.
@@ -77,7 +69,7 @@ pub fn report_unasked<V: MemoryValue>(view: &TypedCache<V>, key: &str) {
 
 /// Counts the reads of a view under the name of a query, so that the actuator lists it like a function.
 pub fn count_as<V: MemoryValue>(view: &mut TypedCache<V>, query: &str) {
-    view.query = view.cache().engine.queries().number(query);
+    view.query = view.cache().engine.tally.queries().number(query);
 }
 
 /// As [`TypedCache::get_many_or_load`], with additional settings for each entry. Returns each key once.
@@ -109,7 +101,7 @@ where
 /// start.
 pub fn read_stamp(cache: &HydraCache) -> ReadStamp {
     // Inside a loader, the writes of keys must be recorded from now on.
-    cache.engine.begin_read();
+    cache.engine.tracker().begin_read();
     cache.engine.read_stamp()
 }
 

@@ -1,36 +1,20 @@
 //! The tags and the entities of queries.
 
 use std::any::{TypeId, type_name};
-use std::error::Error as StdError;
-use std::future::Future;
-use std::hash::Hash;
 
 use super::{KeyBuf, TypeEntities};
-use crate::audit::{replay_after_write, replay_after_write_blocking};
-use crate::base::error::{CacheResult, Error, key_preview};
-use crate::base::sync::Arc;
 use crate::cache::HydraCache;
-use crate::cache::bulk;
-use crate::cache::key_ops::view::{self, CacheView};
-use crate::cache::typed::TypedCache;
-use crate::engine::{self, Initiator};
-use crate::entry::options::CacheOptions;
-use crate::entry::value::{CacheValue, MemoryValue};
 use crate::functions::entity::CacheEntity;
 use crate::functions::entity::in_types::Sight;
 use crate::functions::entity::shown::shape_of;
 use crate::functions::submitted;
-use crate::invalidation::CacheInvalidation;
-use crate::invalidation::receipt::WriteReceipt;
-use crate::key::KeyRoom;
 use crate::key::tag::{Reserved, Tag, entities};
-use crate::load::admit;
-use crate::load::background::Adoptable;
 use crate::sharing;
 
 /// Registers a namespace of query results in a cache. Returns the prefix of its tags.
 pub fn add_namespace(cache: &HydraCache, namespace: &str) -> String {
-    cache.engine.add_db_namespace(namespace)
+    sharing::query_namespaces::add(&cache.engine, namespace);
+    format!("{}:", Tag::entity("db", namespace))
 }
 
 /// The second form of a query's tag, by which a writer without its `DbCache` invalidates the query.

@@ -1,31 +1,16 @@
 //! The invalidations of this process.
 
-use std::any::{TypeId, type_name};
-use std::error::Error as StdError;
 use std::future::Future;
-use std::hash::Hash;
 
-use super::{masked};
+use super::masked;
 use crate::audit::{replay_after_write, replay_after_write_blocking};
-use crate::base::error::{CacheResult, Error, key_preview};
-use crate::base::sync::Arc;
+use crate::base::error::CacheResult;
 use crate::cache::HydraCache;
-use crate::cache::bulk;
-use crate::cache::key_ops::view::{self, CacheView};
-use crate::cache::typed::TypedCache;
 use crate::engine::{self, Initiator};
-use crate::entry::options::CacheOptions;
-use crate::entry::value::{CacheValue, MemoryValue};
-use crate::functions::entity::CacheEntity;
-use crate::functions::entity::in_types::Sight;
-use crate::functions::entity::shown::shape_of;
 use crate::functions::submitted;
 use crate::invalidation::CacheInvalidation;
 use crate::invalidation::receipt::WriteReceipt;
-use crate::key::KeyRoom;
-use crate::key::tag::{Reserved, Tag, entities};
-use crate::load::admit;
-use crate::load::background::Adoptable;
+use crate::key::tag::Tag;
 use crate::sharing;
 
 /// Call it after the invalidations of a commit. An audited test then checks its cached entries.
@@ -52,12 +37,12 @@ pub fn log_failed_commit(published: CacheResult<()>) {
 #[track_caller]
 pub fn invalidate_exactly(cache: &HydraCache, tags: &[Tag]) -> WriteReceipt {
     let all: Vec<_> = tags.iter().map(|tag| CacheInvalidation::Tag(tag.to_string())).collect();
-    cache.engine.invalidate_all(&all, Initiator::here())
+    cache.engine.writer().invalidate_all(&all, Initiator::here())
 }
 
 /// Erases the values of these namespaces from the second tier. Call it after their invalidation.
 pub fn erase_cleared(cache: &HydraCache, cleared: &[CacheInvalidation]) {
-    cache.engine.erase_cleared(cleared);
+    cache.engine.writer().erase_cleared(cleared);
 }
 
 /// The receipt of a key's invalidation, which also counts a value that the caller has `found` before.
@@ -68,7 +53,7 @@ pub fn or_found(removed: WriteReceipt<bool>, found: bool) -> WriteReceipt<bool> 
 /// Applies an invalidation and publishes it on the bus, if there is one.
 #[track_caller]
 pub fn request(cache: &HydraCache, what: &CacheInvalidation) -> WriteReceipt {
-    cache.engine.invalidate_and_publish(what, Initiator::here())
+    cache.engine.writer().invalidate_and_publish(what, Initiator::here())
 }
 
 /// As [`request`], for several invalidations that act as one.

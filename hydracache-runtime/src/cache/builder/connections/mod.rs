@@ -205,7 +205,7 @@ impl Peers {
         if self.announces_writes == Some(true) && !is_possible {
             let finding =
                 finding!("`announce_writes` is ignored, because the second tier cannot keep announcements");
-            report!(engine.problems(), ProblemKind::IgnoredSetting, "", finding = &finding);
+            report!(engine.reporter().problems(), ProblemKind::IgnoredSetting, "", finding = &finding);
         }
         (is_possible && self.announces_writes != Some(false)).then_some(*timeout)
     }

@@ -33,16 +33,16 @@ impl KeyOps<'_> {
         let Some(tier) = second_tier(self.engine) else { return Ok(None) };
         // A memory-only value has no fingerprint, and is never in a tier.
         let Some(fingerprint) = format.fingerprint(self.version) else { return Ok(None) };
-        if self.engine.mixes_databases(text) {
+        if self.engine.databases().are_mixed(text) {
             return Ok(None);
         }
         // The token is taken before the tier is read, so that an invalidation meanwhile refuses the copy.
         let token = self.fill_token(text)?;
-        let hiders = with_found_writes(self.engine, self.engine.hiders());
+        let hiders = with_found_writes(self.engine, self.engine.windows.snapshot());
         let mut value = None;
         let taker = Taker {
             format,
-            settings: self.engine.settings(&finder.options, self.version)?,
+            settings: self.engine.entry_maker().settings(&finder.options, self.version)?,
             hook: finder.hook.as_ref(),
             expects_tags: false,
             on_unreadable: &|error| self.report_problem(ProblemKind::NotDecoded, error),
@@ -67,7 +67,7 @@ impl KeyOps<'_> {
         finder: Finder,
     ) -> CacheResult<Option<Arc<Entry>>> {
         let (value, overrides) = taken;
-        let (key, read_stamp) = self.engine.check_token(token)?;
+        let (key, read_stamp) = self.engine.writer().check_token(token)?;
         let mut options = finder.options;
         // The tags of the record replace those of the options. The record has those of the module too, and
         // may have as many as an entry can.
@@ -84,17 +84,17 @@ impl KeyOps<'_> {
             return Ok(None);
         }
         if frame::is_tracked() {
-            self.engine.track_key(read_stamp.stamp, key.as_str(), None);
+            self.engine.tracker().track_key(read_stamp.stamp, key.as_str(), None);
         }
         self.count(Count::TierHit);
-        match self.engine.entry(key.as_key(), value, read_stamp, &mut spec) {
+        match self.engine.entry_maker().entry(key.as_key(), value, read_stamp, &mut spec) {
             Ok(entry) if finder.keeps_copy && !spec.settings.stores_nothing() => {
-                self.engine.fill(key, Arc::clone(&entry));
+                self.engine.writer().fill(key, Arc::clone(&entry));
                 Ok(Some(entry))
             }
             // An entry that the memory does not accept is returned all the same, and stays in the tier.
             Ok(entry) | Err((entry, _)) => {
-                self.engine.track_entry(key.as_key(), &entry);
+                self.engine.tracker().track_entry(key.as_key(), &entry);
                 Ok(Some(entry))
             }
         }
@@ -103,7 +103,7 @@ impl KeyOps<'_> {
     async fn tier_contains(&self, text: &str) -> bool {
         let (Some(tier), Ok(key)) = (second_tier(self.engine), self.owned_key(text)) else { return false };
         let mut take = |_: &FoundInTier| Some(EntryTags::default());
-        let hiders = with_found_writes(self.engine, self.engine.hiders());
+        let hiders = with_found_writes(self.engine, self.engine.windows.snapshot());
         for fingerprint in tier.types_of(key.as_str()).await {
             let found = tier.find(self.engine, key.as_str(), fingerprint, "", &mut take).await;
             if found.is_some_and(|found| !found.is_hidden(&hiders, key.as_str())) {

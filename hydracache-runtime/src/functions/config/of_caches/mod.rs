@@ -25,6 +25,9 @@ pub(super) const SETTINGS: [&str; 11] = [
     "disk_max_bytes",
 ];
 
+/// Attached to each cache that was passed to a runtime.
+pub(in crate::functions) struct InRuntime;
+
 /// A cache of a runtime: a [`HydraCache`], or its builder.
 ///
 /// Only a cache that is passed as a builder can be changed by a [`HydraCacheConfig`].
@@ -102,13 +105,18 @@ impl RuntimeCache {
                     "{setting} is ignored, because the cache has `max_bytes`",
                     fix = "remove one of the two"
                 );
-                report!(cache.engine.problems(), ProblemKind::IgnoredSetting, "", finding = &finding);
+                report!(
+                    cache.engine.reporter().problems(),
+                    ProblemKind::IgnoredSetting,
+                    "",
+                    finding = &finding
+                );
             }
         }
         // From now on, the installed runtime does not count it among the other caches of the process.
-        cache.engine.in_a_runtime.get_or_init(|| ());
+        cache.engine.attachments.get_or_init(|| InRuntime);
         if !enabled {
-            cache.engine.switch_off();
+            cache.engine.writer().switch_off();
         }
         cache
     }

@@ -197,7 +197,7 @@ impl RuntimeBuilder {
         if !is_enabled {
             tracing::warn!("the configuration switches all caching off");
             for cache in caches.all() {
-                cache.engine.switch_off();
+                cache.engine.writer().switch_off();
             }
         }
         let inner = Inner {
@@ -231,7 +231,7 @@ impl Caches {
         if !self.default.engine.has_bus() {
             return;
         }
-        for (name, HydraCache { engine }) in &self.named {
+        for (name, HydraCache { engine, .. }) in &self.named {
             if !engine.has_bus() && !engine.config().is_standalone {
                 problems.push(finding!(
                     "the default cache is shared, but the cache `{name}` would miss the writes of other processes",

@@ -75,7 +75,7 @@ impl Found {
             let reason = absence.map(|absence| absence.reason);
             return Self { state: without_value, reason, entry, load_started };
         };
-        let (state, reason, ended) = match engine.state_of(&stored, now) {
+        let (state, reason, ended) = match engine.inspector().state_of(&stored, now) {
             EntryState::Live => (State::Fresh, None, None),
             EntryState::Stale => (State::Stale, Some(MissReason::Expired), None),
             EntryState::Dead => {
@@ -83,7 +83,7 @@ impl Found {
                 (without_value, reason, reason)
             }
         };
-        let bytes = Some(engine.size_of(stored_key, &stored));
+        let bytes = Some(engine.inspector().size_of(stored_key, &stored));
         let entry =
             FoundEntry { facts: stored.facts(), stored: Some(stored), ended, left_the_store: None, bytes };
         Self { state, reason, entry: Some(entry), load_started }
@@ -116,7 +116,7 @@ impl FoundEntry {
             return None;
         }
         // The value is gone, so its size is known only if its weight was in bytes.
-        let bytes = engine.is_in_bytes(key.as_key()).then_some(u64::from(removed.entry.weight));
+        let bytes = engine.entry_maker().is_in_bytes(key.as_key()).then_some(u64::from(removed.entry.weight));
         let ended = Some(removed.reason);
         Some(Self { facts: removed.entry, stored: None, ended, left_the_store: Some(removed.at), bytes })
     }

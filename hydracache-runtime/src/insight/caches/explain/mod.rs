@@ -133,7 +133,7 @@ impl Explainer<'_> {
     fn explain(&self, text: &str) -> Option<Explanation> {
         let engine = &self.known.cache.engine;
         let mut candidates = self.keys.meant(text);
-        let loads = engine.running_loads();
+        let loads = engine.inspector().running_loads();
         let all_found = candidates.iter().map(|stored| Found::of(engine, stored, &loads));
         // Several functions may have such a key. The best known one is explained, and of equals the first.
         let (at, found) = all_found.enumerate().max_by_key(|(at, found)| (found.rank(), Reverse(*at)))?;
@@ -227,7 +227,7 @@ fn why_unused(engine: &Engine, is_bypassed: bool) -> Option<Unused> {
         Some(Unused::CacheOff)
     } else if is_bypassed {
         Some(Unused::Bypass)
-    } else if !engine.may_answer() {
+    } else if !engine.leases.may_answer() {
         Some(Unused::NoLease)
     } else {
         None
@@ -236,8 +236,8 @@ fn why_unused(engine: &Engine, is_bypassed: bool) -> Option<Unused> {
 
 fn hiding_write(engine: &Engine, key: &str, entry: &FoundEntry, calendar: Calendar) -> Option<RunningWrite> {
     let stored = entry.stored.as_ref().filter(|_| entry.ended.is_none())?;
-    let write = engine.hiding_write(engine.key(key), stored)?;
-    let is_here = engine.hiders().reach(key, &stored.tags, stored.dependencies().map(|all| &**all));
+    let write = engine.windows.hiding_write(engine.key(key), stored)?;
+    let is_here = engine.windows.snapshot().reach(key, &stored.tags, stored.dependencies().map(|all| &**all));
     let author = AuthorReport::from(&Author::Code(write.place));
     Some(RunningWrite { since: is_here.then(|| calendar.unix(write.since)), author })
 }

@@ -83,7 +83,7 @@ impl NearKeys {
                 }
             }
         };
-        engine.visit(|key, _, _| compare(key.as_str()));
+        engine.inspector().visit(|key, _, _| compare(key.as_str()));
         let recorder = observe(engine);
         recorder.removed.latest(|_| true).iter().for_each(|removed| compare(removed.key.as_str()));
         recorder.misses.latest(|_| true).iter().for_each(|miss| compare(miss.key.as_str()));

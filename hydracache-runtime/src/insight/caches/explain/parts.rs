@@ -119,7 +119,7 @@ impl Explainer<'_> {
 }
 
 fn has_table(known: &Watched, table: &Arc<KeyVersionTable>) -> bool {
-    known.cache.engine.known_version_table().is_some_and(|own| Arc::ptr_eq(own, table))
+    known.cache.engine.tracker().known_version_table().is_some_and(|own| Arc::ptr_eq(own, table))
 }
 
 fn tag_report(known: &Watched, tag: &str, inherited: bool, history: &History) -> TagReport {
