@@ -121,9 +121,7 @@ mod tests {
         };
         let names: Vec<_> = rows.iter().map(|row| row.name).collect();
         assert_eq!((names, effort.quick, write), (vec!["hit", "miss"], true, false));
-        assert!(
-            matches!(parsed(&["--write"]), Ok(Command::Table { rows, write: true, .. }) if rows.len() == ROWS.len())
-        );
+        std::assert_matches!(parsed(&["--write"]), Ok(Command::Table { rows, write: true, .. }) if rows.len() == ROWS.len());
     }
 
     #[test]
@@ -135,14 +133,10 @@ mod tests {
     #[test]
     fn arguments_of_child_processes_are_parsed() {
         let section = parsed(&["--section", "--only", "tags", "--quick"]);
-        assert!(
-            matches!(section, Ok(Command::Section { row, effort }) if row.name == "tags" && effort.quick)
-        );
+        std::assert_matches!(section, Ok(Command::Section { row, effort }) if row.name == "tags" && effort.quick);
         let child = parsed(&["--count-instructions", "some `one`", "70"]);
-        assert!(
-            matches!(child, Ok(Command::Counted { contestant, operations: 70 }) if contestant == "some `one`")
-        );
-        assert!(matches!(parsed(&["--chart"]), Ok(Command::Chart)));
+        std::assert_matches!(child, Ok(Command::Counted { contestant, operations: 70 }) if contestant == "some `one`");
+        std::assert_matches!(parsed(&["--chart"]), Ok(Command::Chart));
         assert!(matches!(parsed(&["--help"]), Ok(Command::Help)) && help().contains("hit-ratio"));
     }
 }

@@ -73,7 +73,7 @@ fn descend(levels: usize, bottom: fn() -> usize) -> usize {
     if levels == 0 { bottom() } else { descend(levels - 1, bottom) }
 }
 
-/// The same without the cache.
+/// Descends without the cache.
 #[allow(clippy::large_stack_arrays, reason = "it fills the stack")]
 fn descend_plainly(levels: usize) -> usize {
     let frame = [0_u8; 64 << 10];

@@ -64,7 +64,7 @@ fn wrong_any_row() {}
 fn wrong_collection() {}
 
 #[cached(only = ["pans_of:{id}"])]
-fn wrong_claim(id: u64) {}
+fn wrong_promise(id: u64) {}
 
 #[cached(tags = |user| ["bons_of:{user}"])]
 fn wrong_closure() -> u64 {
@@ -89,7 +89,7 @@ fn a_tag_that_is_one_letter_away_from_a_written_one_is_reported() {
         ("wrong_prefix", "likes:{id}:total"),
         ("wrong_any_row", "bans_of:*"),
         ("wrong_collection", "members"),
-        ("wrong_claim", "bans_of:{id}"),
+        ("wrong_promise", "bans_of:{id}"),
         ("wrong_closure", "bans_of:{user}"),
         ("wrong_default", "settings"),
     ];

@@ -75,9 +75,7 @@ fn the_crate_metrics() {
     assert_eq!(counter("hydracache_loads_total", "outcome=failed"), 1);
     let times = &found[&format!("hydracache_load_duration_seconds{{{of_function}}}")].1;
     assert!(matches!(times, DebugValue::Histogram(times) if times.len() == 3), "each load once: {times:?}");
-    assert!(
-        matches!(found["hydracache_entries{cache=default}"].1, DebugValue::Gauge(entries) if *entries == 2.0)
-    );
+    std::assert_matches!(found["hydracache_entries{cache=default}"].1, DebugValue::Gauge(entries) if *entries == 2.0);
 }
 
 #[test]

@@ -113,7 +113,7 @@ fn spices(region: u64) -> Vec<Spice> {
 }
 
 #[test]
-fn only_a_claimed_tag_that_no_write_invalidates_is_reported() {
+fn only_a_promised_tag_that_no_write_invalidates_is_reported() {
     let builder = Runtime::builder().cache(HydraCache::local()).expect_tag("recipes_from:{country}");
     let problems = builder.install().unwrap().problems();
     assert_eq!(problems.len(), 3, "{problems:#?}");

@@ -137,7 +137,7 @@ async fn main() -> Result<(), Box<dyn Error>> {
     println!("After 6 hours the old value is no longer used, and the caller gets the error:");
     clock.advance(minutes(6 * 60));
     let error = read("six hours later").await.expect_err("the old value is too old");
-    assert!(matches!(error, WeatherError::Failed));
+    std::assert_matches!(error, WeatherError::Failed);
     println!("  {error}");
 
     println!("An invalidated value is never returned, even if the load fails:");
@@ -145,7 +145,7 @@ async fn main() -> Result<(), Box<dyn Error>> {
     assert_eq!(read("the station works again").await?.source, Source::Loaded);
     observation::invalidate("EGLL").await?;
     station.set_state(FAILING);
-    assert!(matches!(read("invalidated, and failing").await, Err(WeatherError::Failed)));
+    std::assert_matches!(read("invalidated, and failing").await, Err(WeatherError::Failed));
     println!("  the caller got the error");
 
     println!("Load timeout: the caller gets an error of the function's own type:");
@@ -154,7 +154,7 @@ async fn main() -> Result<(), Box<dyn Error>> {
     finish_background_loads().await;
     clock.advance(Duration::from_secs(5));
     let error = call.await?.expect_err("the station does not answer");
-    assert!(matches!(error, WeatherError::Cache(_)));
+    std::assert_matches!(error, WeatherError::Cache(_));
     println!("  {error}");
 
     for problem in Runtime::current().problems() {

@@ -244,5 +244,5 @@ async fn a_strict_and_a_tolerant_function_share_one_request() {
 #[test]
 fn an_error_of_a_transaction_converts_back_to_that_of_the_driver() {
     let error = hydracache_db::DbError::from(sqlx::Error::RowNotFound);
-    assert!(matches!(error.into(), sqlx::Error::RowNotFound));
+    std::assert_matches!(error.into(), sqlx::Error::RowNotFound);
 }

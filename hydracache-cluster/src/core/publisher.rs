@@ -154,9 +154,9 @@ mod tests {
         publisher.add(2, Bytes::new(), START + RESEND);
         assert_eq!(publisher.expired(START + CONFIRM_WITHIN), [1]);
         assert_eq!(publisher.expired(START + CONFIRM_WITHIN + RESEND), [2]);
-        assert!(matches!(sent(&mut publisher, START + CONFIRM_WITHIN), Some((1, _))));
+        std::assert_matches!(sent(&mut publisher, START + CONFIRM_WITHIN), Some((1, _)));
         assert_eq!(publisher.confirmed(1), [0; 0]);
-        assert!(matches!(sent(&mut publisher, START + CONFIRM_WITHIN), Some((2, _))));
+        std::assert_matches!(sent(&mut publisher, START + CONFIRM_WITHIN), Some((2, _)));
     }
 
     #[test]

@@ -192,7 +192,7 @@ fn a_user_without_hashes_still_writes_and_shares() {
         there.cache.catch_up().await.unwrap();
     });
     let status = here.status();
-    assert!(matches!(&status.limitations[..], [only] if only.contains("`HSET`, `HDEL` and `HGETALL`")));
+    std::assert_matches!(&status.limitations[..], [only] if only.contains("`HSET`, `HDEL` and `HGETALL`"));
     assert_eq!(status.last_error, None);
     assert!(rejected_calls(&server, "hset") <= 1, "each attempt is a denial in the log of the server");
 }

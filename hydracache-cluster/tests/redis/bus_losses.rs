@@ -146,10 +146,10 @@ fn a_new_subscription_does_not_report_the_same_loss_again() {
             bus.publish(message(sequence)).await.unwrap();
         }
         replace_stream(&server, 2);
-        assert!(matches!(bus.subscribe().recv().await, CacheInvalidationReceive::Lagged(_)));
+        std::assert_matches!(bus.subscribe().recv().await, CacheInvalidationReceive::Lagged(_));
         let mut second = bus.subscribe();
         append(&server, [("m".to_owned(), message(6))]);
-        assert!(matches!(second.recv().await, CacheInvalidationReceive::Message(next) if next == message(6)));
+        std::assert_matches!(second.recv().await, CacheInvalidationReceive::Message(next) if next == message(6));
     });
 }
 

@@ -44,10 +44,10 @@ mod tests {
     #[test]
     fn other_errors_become_the_closest_match() {
         let convert = |kind| DbErr::from(DbError::new(kind, Context::of("read"), "no reason"));
-        assert!(matches!(convert(DbErrorKind::NotFound), DbErr::RecordNotFound(_)));
-        assert!(matches!(convert(DbErrorKind::PoolExhausted), DbErr::ConnectionAcquire(_)));
-        assert!(matches!(convert(DbErrorKind::Mapping), DbErr::Type(_)));
-        assert!(matches!(convert(DbErrorKind::Connection), DbErr::Conn(_)));
+        std::assert_matches!(convert(DbErrorKind::NotFound), DbErr::RecordNotFound(_));
+        std::assert_matches!(convert(DbErrorKind::PoolExhausted), DbErr::ConnectionAcquire(_));
+        std::assert_matches!(convert(DbErrorKind::Mapping), DbErr::Type(_));
+        std::assert_matches!(convert(DbErrorKind::Connection), DbErr::Conn(_));
         assert_eq!(convert(DbErrorKind::NoKey), DbErr::Custom("`read` failed: no reason".to_owned()));
     }
 }

@@ -60,10 +60,10 @@ async fn a_function_can_return_the_error_of_diesel() {
     assert_eq!(read(&cache, Err(Error::NotFound)).await, Err(Error::NotFound));
     let unique = || Error::DatabaseError(DatabaseErrorKind::UniqueViolation, Box::new("twice".to_owned()));
     let error = read(&cache, Err(unique())).await.unwrap_err();
-    assert!(matches!(error, Error::DatabaseError(DatabaseErrorKind::UniqueViolation, _)));
+    std::assert_matches!(error, Error::DatabaseError(DatabaseErrorKind::UniqueViolation, _));
     assert_eq!(error.to_string(), "twice");
     let unreadable = Error::DeserializationError("no date".into());
-    assert!(matches!(read(&cache, Err(unreadable)).await, Err(Error::DeserializationError(_))));
+    std::assert_matches!(read(&cache, Err(unreadable)).await, Err(Error::DeserializationError(_)));
     let none = cache.cached::<String>().diesel_one(|| Ok::<_, Error>(String::new())).await.unwrap_err();
     let Error::QueryBuilderError(ours) = Error::from(none) else { panic!("Diesel has a word for it") };
     assert_eq!(ours.downcast_ref().map(DbError::kind), Some(DbErrorKind::NoKey));

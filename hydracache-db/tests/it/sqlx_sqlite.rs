@@ -142,7 +142,7 @@ async fn errors_have_context() {
         (error.operation(), error.entity(), error.key()),
         ("load-user", Some("user"), Some("db:user:7"))
     );
-    assert!(matches!(error.downcast_ref(), Some(sqlx::Error::RowNotFound)));
+    std::assert_matches!(error.downcast_ref(), Some(sqlx::Error::RowNotFound));
     let unmapped = sqlx::query_as("select name, id from users");
     let error = users.entity::<User>("user", 42).sqlx_one(&pool, unmapped).await.unwrap_err();
     assert_eq!(error.kind(), DbErrorKind::Mapping);
@@ -174,7 +174,7 @@ async fn a_function_can_return_the_error_of_sqlx() {
     let (pool, users) = (pool().await, users());
     assert_eq!(name(&pool, &users, "select name from users").await.unwrap(), "Ada");
     let missing = name(&pool, &users, "select name from users where id = 7").await;
-    assert!(matches!(missing, Err(sqlx::Error::RowNotFound)));
+    std::assert_matches!(missing, Err(sqlx::Error::RowNotFound));
     let refused = name(&pool, &users, "select name from nowhere").await.unwrap_err();
     let Some(error) = refused.as_database_error() else { panic!("{refused:?}") };
     assert!(error.message().contains("no such table"), "{error}");

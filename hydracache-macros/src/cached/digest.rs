@@ -34,7 +34,7 @@ pub(crate) fn as_one_token(digests: &[u64]) -> Literal {
     Literal::byte_string(&digests.iter().flat_map(|digest| digest.to_le_bytes()).collect::<Vec<_>>())
 }
 
-/// The same tokens, however rustfmt has laid the expression out.
+/// The tokens of an expression, whatever its layout by rustfmt.
 pub(super) fn unformatted(mut expr: Expr) -> TokenStream {
     Unformat.visit_expr_mut(&mut expr);
     expr.into_token_stream()

@@ -16,7 +16,7 @@ pub(super) fn name_of(ours: &str) -> Option<String> {
     find(&ours.replacen("hydracache", prefix, 1), ours, |_, _| true)
 }
 
-/// The same for another package, and without dev-dependencies.
+/// The name under which the user's crate depends on `package`. Dev-dependencies do not count.
 pub(super) fn name_in_every_build(package: &str) -> Option<String> {
     find(package, package, |manifest, name| manifest.outside_tests.contains(name))
 }
@@ -79,7 +79,7 @@ struct Manifest {
     inherited: Vec<String>,
     /// The package of each renamed dependency.
     packages: BTreeMap<String, String>,
-    /// The same for `[workspace.dependencies]`.
+    /// The package of each name in `[workspace.dependencies]`.
     packages_of_workspace: BTreeMap<String, String>,
 }
 

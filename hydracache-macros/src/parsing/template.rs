@@ -29,7 +29,7 @@ pub(crate) fn parse(literal: &LitStr) -> syn::Result<Vec<Piece>> {
     pieces(literal, Casts::Refused)
 }
 
-/// The same for a tag in a list, whose placeholders may be casts such as `{id as i64}`.
+/// Parses a tag in a list, whose placeholders may be casts such as `{id as i64}`.
 pub(crate) fn parse_tag(literal: &LitStr) -> syn::Result<Vec<Piece>> {
     pieces(literal, Casts::Allowed)
 }

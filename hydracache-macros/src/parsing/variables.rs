@@ -49,7 +49,7 @@ impl Reads {
         self.variables.iter().chain(&self.called).any(|found| found == name)
     }
 
-    /// The same, except for a name that is only called, and so may be a function.
+    /// Whether the name is used as a value. One that is only called may be a function.
     pub(crate) fn has_value(&self, name: &str) -> bool {
         self.variables.iter().any(|found| found == name)
     }

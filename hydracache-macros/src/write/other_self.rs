@@ -46,7 +46,7 @@ pub(super) fn with_other_self(code: TokenStream) -> TokenStream {
     renamed.collect()
 }
 
-/// The same for the arguments of a macro.
+/// Replaces `self` in the arguments of a macro.
 fn in_macro(name: &Ident, arguments: TokenStream) -> TokenStream {
     if !mentions(&arguments, "self") {
         return arguments;

@@ -14,16 +14,15 @@ pub(crate) fn id() -> Option<u64> {
     *ID
 }
 
-/// In a static program, `buildid` finds nothing and logs an error.
-#[cfg(all(unix, not(target_vendor = "apple"), target_pointer_width = "64"))]
 fn id_of_linker() -> Option<&'static [u8]> {
-    if cfg!(target_feature = "crt-static") { None } else { buildid::build_id() }
-}
-
-/// On Windows, `buildid` gives a library the id of its host. On Apple's systems, a library cannot link it.
-#[cfg(not(all(unix, not(target_vendor = "apple"), target_pointer_width = "64")))]
-fn id_of_linker() -> Option<&'static [u8]> {
-    None
+    cfg_select! {
+        all(unix, not(target_vendor = "apple"), target_pointer_width = "64") => {
+            // In a static program, `buildid` finds nothing and logs an error.
+            if cfg!(target_feature = "crt-static") { None } else { buildid::build_id() }
+        }
+        // On Windows, `buildid` gives a library the id of its host. On Apple's systems, a library cannot link it.
+        _ => None,
+    }
 }
 
 fn hash_of(file: File) -> Option<u64> {

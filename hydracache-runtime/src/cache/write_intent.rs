@@ -85,7 +85,7 @@ impl WriteIntent {
         let Some(intent) = &self.intent else { unreachable!("only methods that end it take it") };
         // Building the entry runs user code (`Serialize`). If that panics, the intent is still in `self`, and
         // its drop removes the key.
-        let entry = ops.outcome(intent, value, &ValueFormat::write_only(), (&options, None));
+        let entry = ops.outcome(intent, value, &ValueFormat::write_only(), &options, None);
         let Some(intent) = self.intent.take() else { unreachable!("it was there just now") };
         ops.close_intent(&intent, entry, std::mem::take(&mut self.announcement))
     }

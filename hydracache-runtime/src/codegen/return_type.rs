@@ -29,7 +29,7 @@ pub trait ReturnType<const SHAPE: u8> {
     type Error;
     /// What `fetch` returns: the same return type around a [`Cached`] value.
     type Fetched;
-    /// The same return type around another value, for `one` and `get_many`.
+    /// This return type around another value, for `one` and `get_many`.
     type With<T>;
 
     /// Creates a return value around another value.
@@ -206,7 +206,7 @@ pub trait Returned {
     type Error;
     /// What `fetch` returns: the same return type around a [`Cached`] value.
     type Fetched;
-    /// The same return type around another value, for `one` and `get_many`.
+    /// This return type around another value, for `one` and `get_many`.
     type With<T>;
 
     /// Creates a return value around another value.

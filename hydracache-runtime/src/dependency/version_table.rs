@@ -6,6 +6,7 @@ use std::sync::{OnceLock, Weak};
 
 use super::names::{Kind, Written, name_prefix};
 use super::recent_changes::RecentChanges;
+use crate::base::features::SHARING;
 use crate::base::ids::next_id;
 use crate::base::sync::{Arc, Ordering, PlainMutex};
 use crate::base::time::clock::{Clock, Tick};
@@ -35,7 +36,7 @@ pub(crate) struct KeyVersionTable {
     pub(super) reader_leases: Arc<ReaderLeases>,
     /// The running writes of the cache, which also hide what other caches have made of its entries. `dyn
     /// Any`, because they belong to a higher layer.
-    pub(crate) windows: Arc<dyn Any + Send + Sync>,
+    pub(crate) hidings: Arc<dyn Any + Send + Sync>,
     /// Each nested call needs it, so it is not looked up.
     pub(super) flush: Arc<TagVersion>,
     /// That of the cache's tags. This table adds the changes of `keys` and `rewritten_keys`.
@@ -63,7 +64,7 @@ impl KeyVersionTable {
         clock: Arc<dyn Clock>,
         lease: Option<&Arc<dyn ClusterLease>>,
         reader_leases: Arc<ReaderLeases>,
-        windows: Arc<dyn Any + Send + Sync>,
+        hidings: Arc<dyn Any + Send + Sync>,
         log: Arc<ChangeLog>,
     ) -> Self {
         let key_prefixes = TagTable::new();
@@ -72,7 +73,7 @@ impl KeyVersionTable {
             clock,
             lease: lease.map(Arc::downgrade),
             reader_leases,
-            windows,
+            hidings,
             flush: key_prefixes.take(FLUSH),
             log,
             keys: TagTable::new(),
@@ -96,8 +97,9 @@ impl KeyVersionTable {
         self.keeps_exact_names.store(true, Ordering::Relaxed);
     }
 
+    #[inline]
     pub(crate) fn keeps_exact_names(&self) -> bool {
-        self.keeps_exact_names.load(Ordering::Relaxed)
+        SHARING && self.keeps_exact_names.load(Ordering::Relaxed)
     }
 
     pub(super) fn now(&self) -> Tick {

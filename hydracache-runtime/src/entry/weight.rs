@@ -163,7 +163,7 @@ impl Scale {
 /// which the optimiser can do at compile time.
 #[inline]
 fn may_lock(name: &str) -> bool {
-    let name = name.strip_prefix('&').unwrap_or(name);
+    let name = name.trim_prefix('&');
     let name = name.strip_prefix(before_argument(type_name::<Arc<u8>>())).unwrap_or(name);
     name.starts_with("std::sync::") || name.starts_with("lock_api::") || name.starts_with("dashmap::")
 }
@@ -172,7 +172,7 @@ fn may_lock(name: &str) -> bool {
 /// out.
 #[inline]
 fn before_argument(name: &str) -> &str {
-    name.strip_suffix("u8>").unwrap_or(name)
+    name.trim_suffix("u8>")
 }
 
 impl Size {
@@ -250,7 +250,7 @@ impl Parts {
     /// did. So a file in a `Vec<u8>` is not read byte by byte.
     #[inline]
     fn add_numbers(&mut self, element: &str, count: (usize, Option<usize>)) -> bool {
-        let Some(kind) = Kind::named(element.strip_prefix('&').unwrap_or(element)) else { return false };
+        let Some(kind) = Kind::named(element.trim_prefix('&')) else { return false };
         let (least, most) = count;
         if most != Some(least) {
             return false;

@@ -70,7 +70,7 @@ impl CacheEvents {
     ///
     /// # Errors
     ///
-    /// The same as [`recv`](Self::recv).
+    /// As [`recv`](Self::recv).
     pub fn try_recv(&mut self) -> Result<Option<CacheEvent>, CacheEventRecvError> {
         match self.subscription.inbox().next() {
             Poll::Ready(next) => next.map(Some),
@@ -82,7 +82,7 @@ impl CacheEvents {
     ///
     /// # Errors
     ///
-    /// The same as [`recv`](Self::recv).
+    /// As [`recv`](Self::recv).
     #[cfg(not(all(target_family = "wasm", target_os = "unknown")))]
     pub fn recv_blocking(&mut self) -> Result<CacheEvent, CacheEventRecvError> {
         block_on(self.recv())

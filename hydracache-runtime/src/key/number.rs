@@ -1,7 +1,7 @@
 //! Keys without text. Most keys of a function are a constant *stem* and a number, such as `users.get@0:user:`
 //! and `42`. Their text is written only for those who ask: events, a second tier, a custom store.
 //!
-//! The same key may also arrive as text, for example from the bus. So both forms have the same hash, and are
+//! Such a key may also arrive as text, for example from the bus. So both forms have the same hash, and are
 //! equal.
 
 use std::hash::BuildHasher;

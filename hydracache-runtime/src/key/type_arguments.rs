@@ -109,7 +109,7 @@ fn has_closure(name: &str) -> bool {
 pub(super) fn remember(name: &'static str, id: u64) -> bool {
     let new = || Box::new(Seen::new(name, id));
     let mut seen = SEEN[name.len() % SEEN.len()].get_or_init(new);
-    // The same name usually has the same address, which spares a call the comparison of the texts.
+    // Equal names usually have one address, which spares a call the comparison of the texts.
     while !std::ptr::eq(seen.name, name) && seen.name != name {
         seen = seen.next.get_or_init(new);
     }

@@ -133,7 +133,7 @@ fn may_have_time(arguments: &str, key: &str) -> bool {
     (has_byte(arguments, b'%') && arguments.contains("3A")) || head_of(key).is_some()
 }
 
-/// The same string in UTC, and without types. Borrowed if it has no marks.
+/// The string in UTC, and without types. Borrowed if it has no marks.
 #[inline]
 pub(crate) fn without_zones(text: &str) -> Cow<'_, str> {
     // Most keys have a `%`, but few have a parenthesis.

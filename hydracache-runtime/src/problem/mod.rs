@@ -5,7 +5,7 @@
 //!
 //! | owner | call |
 //! |---|---|
-//! | the function of a call, or else its cache | `report_problem` of a `Claim`, `KeyOps` or `Engine`, which also counts each case |
+//! | the function of a call, or else its cache | `report_problem` of a `LoadReporter`, `KeyOps` or `Reporter`, which also counts each case |
 //! | a cache | `report!(engine.problems(), ..)` |
 //! | a runtime | `report!(runtime.own_problems(), ..)` |
 //! | the process | `report!(OF_PROCESS, ..)` |

@@ -28,7 +28,7 @@ fn alone(test: &str, body: fn()) {
     alone_with(test, &[], body);
 }
 
-/// The same with environment variables.
+/// Runs a test in a process of its own, with these environment variables.
 fn alone_with(test: &str, variables: &[(&str, &str)], body: fn()) {
     if env::var(CHILD).is_ok_and(|name| name == test) {
         return body();

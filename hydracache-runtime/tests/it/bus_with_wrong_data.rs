@@ -38,7 +38,7 @@ async fn assert_nothing_stale(bus: HookedBus) -> [Node; 3] {
     nodes
 }
 
-/// The same message with another number.
+/// The message with another number.
 fn renumbered(message: &Message, sequence: u64) -> Message {
     let (publisher, generation) = (message.publisher(), message.generation());
     CacheInvalidationMessage::new(publisher, generation, sequence, message.invalidation().clone())

@@ -19,7 +19,7 @@ impl Drop for Caller {
     }
 }
 
-/// The same for write intents, whose values must be serializable.
+/// A value that calls the cache when it is dropped, for write intents, whose values must be serializable.
 #[derive(Clone)]
 struct Written(#[allow(dead_code, reason = "used by `Drop`")] Arc<Caller>);
 

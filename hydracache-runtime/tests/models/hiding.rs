@@ -104,7 +104,7 @@ fn across_caches() {
     join([world.spawn(annotated), world.spawn(reader.clone()), world.spawn(reader)]);
 }
 
-/// A second target replaces the window of the list, after its transaction has committed.
+/// A second target replaces the hiding of the list, after its transaction has committed.
 fn list_that_grows(world: &Arc<World>) {
     let list = CommitList::new();
     for (at, key) in [world.key(), "other".to_owned()].into_iter().enumerate() {
@@ -155,18 +155,18 @@ hold! {
     nor_is_a_bulk_call: race(Entrance::Typed, true, annotated, bulk);
     nor_is_a_read_after_a_cancelled_write: race(Entrance::Typed, true, cancelled, single);
     nor_is_a_read_between_two_writes: two_writes;
-    nor_is_a_read_while_a_window_is_replaced: race(Entrance::Typed, true, list_that_grows, single);
+    nor_is_a_read_while_a_hiding_is_replaced: race(Entrance::Typed, true, list_that_grows, single);
     nor_is_a_call_that_has_waited_at_the_gate: at_a_narrow_gate;
 }
 
 notice! {
-    a_hit_that_stays_verified: WindowKeepsCheckpoint, race(Entrance::Function, true, annotated, single);
-    a_window_that_closes_early: WindowClosesEarly, race(Entrance::Typed, true, annotated, without_loader);
+    a_hit_that_stays_verified: HidingKeepsCheckpoint, race(Entrance::Function, true, annotated, single);
+    a_hiding_that_closes_early: HidingClosesEarly, race(Entrance::Typed, true, annotated, without_loader);
     a_blocking_waiter_that_takes_a_hidden_value: WaiterTakesHidden, race(Entrance::Blocking, false, transaction_with_a_key, single);
     an_entry_that_was_removed_meanwhile: ShownAfterRemoval, race(Entrance::Typed, true, transaction_with_a_key, without_loader);
     an_outer_value_that_is_shown: OuterValueIsNotHidden, across_caches;
     a_bulk_call_that_takes_a_hidden_value: MissTakesHidden, race(Entrance::Typed, true, annotated, bulk);
     a_cancelled_write_that_shows_early: CancelledWriteShowsEarly, race(Entrance::Typed, true, cancelled, without_loader);
-    a_replaced_window_that_counts_as_new: ReplacedWindowIsNew, race(Entrance::Typed, true, list_that_grows, single);
+    a_replaced_hiding_that_counts_as_new: ReplacedHidingIsNew, race(Entrance::Typed, true, list_that_grows, single);
     a_gated_call_that_ignores_an_earlier_write: MissTakesHidden, at_a_narrow_gate;
 }

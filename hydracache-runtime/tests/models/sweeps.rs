@@ -47,7 +47,7 @@ fn forget_tags() {
     world.ask(World::get);
 }
 
-/// The same for an entry that none of the tags concerns. No reader may lose it.
+/// Sweeps beside an entry that none of the tags concerns. No reader may lose it.
 fn keep_others() {
     let world = World::new(Entrance::Typed, Eviction::Clock);
     let row = world.load();

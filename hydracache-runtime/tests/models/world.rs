@@ -25,7 +25,7 @@ pub(crate) enum Entrance {
     Typed,
     /// An annotated function: entries also have a tag that depends on the value.
     Function,
-    /// The same, called by blocking threads.
+    /// An annotated function that blocking threads call.
     Blocking,
 }
 

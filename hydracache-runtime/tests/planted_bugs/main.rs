@@ -39,7 +39,7 @@ fn must_go_red(bug: PlantedBug, scenario: impl Fn() -> u64) {
     let _turn = turn();
     assert_eq!(scenario(), 0, "without the bug");
     let planted = plant(bug);
-    // Threads may miss the short window of a bug by chance, but not this often.
+    // Threads may miss the short moment of a bug by chance, but not this often.
     let wrong = (0..TRIES).map(|_| scenario()).find(|&wrong| wrong > 0).unwrap_or(0);
     drop(planted);
     assert!(wrong > 0, "{bug:?} was not detected");
@@ -97,7 +97,7 @@ fn every_bug_has_a_test() {
             | PlantedBug::WriteTakesAnswerOfOtherWrite
             | PlantedBug::LateWaiterIgnoresDeadline
             | PlantedBug::NothingIsHidden
-            | PlantedBug::WindowKeepsCheckpoint
+            | PlantedBug::HidingKeepsCheckpoint
             | PlantedBug::CancelledWriteShowsEarly
             | PlantedBug::OuterValueIsNotHidden
             | PlantedBug::MissTakesHidden
@@ -116,13 +116,13 @@ fn every_bug_has_a_test() {
             | PlantedBug::FoundWriteIsForgotten
             | PlantedBug::LaterWritePostpones
             | PlantedBug::DrainLeavesPending
-            // Threads rarely meet in the short windows of these bugs. Models detect them.
+            // Threads rarely meet in the short moments of these bugs. Models detect them.
             | PlantedBug::MarkedBeforeVersion
             | PlantedBug::LogHasNoGaps
             | PlantedBug::LogEndAfterCheck
-            | PlantedBug::WindowClosesEarly
+            | PlantedBug::HidingClosesEarly
             | PlantedBug::ShownAfterRemoval
-            | PlantedBug::ReplacedWindowIsNew
+            | PlantedBug::ReplacedHidingIsNew
             | PlantedBug::SilentConcurrentLoad
             | PlantedBug::WaiterFollowsEarlierLoad
             | PlantedBug::SilentEndOfTurn

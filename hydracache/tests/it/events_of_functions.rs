@@ -109,7 +109,7 @@ async fn a_subscription_to_the_namespace_receives_only_events_of_the_function() 
     .await;
 }
 
-/// The same function in two processes: a value invalidated in one is loaded again in the other.
+/// One function in two processes: a value invalidated in one is loaded again in the other.
 #[tokio::test]
 async fn invalidating_a_function_reaches_other_caches_on_the_bus() {
     let bus = Arc::new(InMemoryInvalidationBus::default());

@@ -1,4 +1,4 @@
-//! Any row may end a "not found", whatever its tag is, unless the function claims otherwise with `only`.
+//! Any row may end a "not found", whatever its tag is, unless the function promises otherwise with `only`.
 
 use std::collections::HashMap;
 use std::time::Duration;

@@ -6,7 +6,7 @@ use hydracache::key::CacheKeyBuilder;
 use hydracache::{IgnoreCase, KeySegment, Serialized};
 use serde::{Serialize, Serializer};
 
-/// The same numbers in each release, which no library promises.
+/// Gives equal numbers in each release, which no library promises.
 struct Random(u64);
 
 impl Random {

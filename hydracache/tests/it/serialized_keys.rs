@@ -85,7 +85,7 @@ struct Filter {
     rest: HashMap<String, HashSet<u64>>,
 }
 
-/// The same filter in another order.
+/// One filter, in an order that depends on `first`.
 fn filter(first: u64) -> Filter {
     let ids = || (first..first + 12).map(|id| id % 12);
     let rest = ids().map(|id| (id.to_string(), ids().collect())).collect();

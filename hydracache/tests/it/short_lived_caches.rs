@@ -38,7 +38,7 @@ fn assert_is_freed(cache: HydraCache, row: &Arc<u8>) {
 }
 
 #[test]
-fn a_running_write_does_not_keep_a_cache_that_has_taken_over_its_window() {
+fn a_running_write_does_not_keep_a_cache_that_has_taken_over_its_hiding() {
     isolated_sync(|| {
         let mut write = pin!(by_tag());
         assert!(poll_once(&mut write).is_pending());

@@ -18,7 +18,7 @@ const READERS: usize = 3;
 /// The writes of one race. `HYDRACACHE_RUNNING_WRITES` sets them for the races without a bug.
 const WRITES: usize = 300;
 
-/// Threads may miss the short window of a bug by chance, but not in this many races.
+/// Threads may miss the short moment of a bug by chance, but not in this many races.
 const TRIES: usize = 200;
 
 /// The committed version.
@@ -151,7 +151,7 @@ fn holds_and_notices(bug: PlantedBug, write: fn(), read: fn() -> u64) {
 
 #[test]
 fn blocking_calls() {
-    holds_and_notices(PlantedBug::WindowKeepsCheckpoint, in_turns, || row(1));
+    holds_and_notices(PlantedBug::HidingKeepsCheckpoint, in_turns, || row(1));
 }
 
 #[test]

@@ -7,13 +7,13 @@
 #![allow(clippy::unwrap_used, reason = "a test that unwraps what is not there has failed")]
 
 mod default_size;
+mod intake;
 mod long_arguments;
 #[cfg(target_os = "linux")]
 mod merged_stacks;
 mod own_size;
 mod recursion;
 mod room;
-mod window;
 
 use hydracache::{HydraCache, LocalBuilder, Runtime};
 

@@ -37,7 +37,7 @@ fn read() -> u32 {
     SOURCE.get()
 }
 
-/// The same over the network. Its future is not `Send`.
+/// Reads the source over the network. Its future is not `Send`.
 async fn request() -> u32 {
     let value = read();
     fetch("/source").await;

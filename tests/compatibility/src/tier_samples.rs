@@ -115,7 +115,7 @@ pub fn with_disk(folder: &Path) -> HydraCache {
     HydraCache::local().tier(DiskTier::open(folder).max_bytes(1 << 20)).build()
 }
 
-/// The same for writing a sample, which should have compressed values too.
+/// A cache on the disk for writing a sample, which should have compressed values too.
 pub(crate) fn sample_on_disk(folder: &Path) -> HydraCache {
     for_all_builds().compress_from(4096).tier(DiskTier::open(folder).max_bytes(1 << 20)).build()
 }

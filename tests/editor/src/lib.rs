@@ -1,4 +1,4 @@
-//! The same function with each attribute, and without one in `plain` and `plain_impl`.
+//! One function with each attribute, and without one in `plain` and `plain_impl`.
 //!
 //! The probes in `ui-tests/editor/src/probes.rs` find their places by the text of these files, and type in
 //! place of the comments.

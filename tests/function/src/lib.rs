@@ -75,7 +75,7 @@ impl Function {
         }
     }
 
-    /// The same in the thread-local cache alone.
+    /// Looks for a row in the thread-local cache alone.
     pub fn get_thread_local(&self, key: u64) -> Option<Row> {
         self.runtime
             .sync_scope(|| entries::<Plain<Row>>(never_fails()).look_in_hot_cache(|text| write(key, text)))

@@ -97,10 +97,13 @@ pub fn lost_errors(recorded: &str, actual: &str) -> Vec<String> {
 fn errors(output: &str) -> Vec<String> {
     // A heading ends at the place of the error.
     let headings = output.split("\n\n").map(|message| message.split(" --> ").next().unwrap().trim());
-    headings.filter_map(|heading| heading.strip_prefix("error")?.split_once(": ")).map(lasting_part).collect()
+    headings
+        .filter_map(|heading| heading.strip_prefix("error")?.split_once(": "))
+        .map(|(code, message)| lasting_part(code, message))
+        .collect()
 }
 
-fn lasting_part((code, message): (&str, &str)) -> String {
+fn lasting_part(code: &str, message: &str) -> String {
     // The compiler chooses how it spells the types in backticks.
     let without_types = message.split('`').step_by(2).collect::<Vec<_>>().join("``");
     let has_words_of_rustc = WORDS_OF_RUSTC.iter().any(|words| without_types.contains(words));

@@ -1,6 +1,6 @@
 //! Seeded random choices, so that a seed determines a whole simulation.
 
-/// The same seed gives the same choices.
+/// Random choices that a seed repeats.
 #[derive(Debug, Clone)]
 pub struct Random(fastrand::Rng);
 

@@ -36,7 +36,6 @@ const USERS_OF_FIXTURES: &[(&str, &str)] = &[
     ("hydracache-runtime", TEST_FUNCTION),
     ("hydracache-cluster", TEST_FUNCTION),
     ("hydracache-db", SYSTEM_TESTS),
-    (CHECK, "hydracache"),
     ("examples", CHECK),
     ("examples", SYSTEM_TESTS),
 ];
@@ -63,8 +62,8 @@ const TABLE: &[Row] = &[
         ours: &["hydracache", "hydracache-runtime", "hydracache-macros"],
         optional: &[],
     },
-    Row { folder: CHECK, ours: &["hydracache-runtime"], optional: &[] },
-    Row { folder: "hydracache-cluster", ours: &["hydracache-runtime"], optional: &[CLIENTS] },
+    Row { folder: CHECK, ours: &["hydracache", "hydracache-runtime"], optional: &[] },
+    Row { folder: "hydracache-cluster", ours: &["hydracache", "hydracache-runtime"], optional: &[CLIENTS] },
     Row { folder: CLIENTS, ours: &["hydracache-runtime"], optional: &[] },
     Row {
         folder: "hydracache",
@@ -76,6 +75,7 @@ const TABLE: &[Row] = &[
     Row { folder: "ui-tests/discovery/forgotten", ours: USER_OF_THE_FACADE, optional: &[] },
     Row { folder: "ui-tests/discovery/library", ours: USER_OF_THE_FACADE, optional: &[] },
     Row { folder: "ui-tests/edition-2021", ours: USER_OF_THE_FACADE, optional: &[] },
+    Row { folder: "ui-tests/without-features", ours: USER_OF_THE_FACADE, optional: &[] },
     Row { folder: "tests/compatibility", ours: USER_OF_ALL, optional: &[] },
     Row { folder: "tests/platforms", ours: USER_OF_THE_FACADE, optional: &[] },
     Row { folder: TEST_TOOLS, ours: &[], optional: &[] },

@@ -29,6 +29,8 @@ pub(super) enum Run {
     /// A script of the workspace, with its arguments.
     Script(&'static [&'static str]),
     Tests(Tests),
+    /// The tests of one package with these arguments for cargo, so that no other package adds features.
+    Alone(&'static str, &'static [&'static str]),
     /// `cargo test --workspace`, with no server named or required.
     WithoutServers,
 }
@@ -91,6 +93,7 @@ impl Job {
             Run::Xtask(words) => xtask(words)?,
             Run::Script(words) => workspace::command(&workspace::root().join(words[0]), &words[1..]),
             Run::Tests(tests) => tests.command()?,
+            Run::Alone(package, arguments) => alone(package, arguments),
             Run::WithoutServers => without_servers(),
         };
         command.envs(self.chosen_count());
@@ -108,6 +111,14 @@ fn xtask(words: &[&str]) -> anyhow::Result<Command> {
         command.arg("--install");
     }
     Ok(command)
+}
+
+fn alone(package: &str, arguments: &[&str]) -> Command {
+    // A dev-dependency of the workspace has the name `hydracache` too.
+    let package = format!("--package={package}@{}", env!("CARGO_PKG_VERSION"));
+    let mut command = workspace::cargo(&["test", "--no-fail-fast", "--no-default-features", &package]);
+    command.args(arguments).args(["--", "--quiet"]);
+    command
 }
 
 fn without_servers() -> Command {

@@ -15,6 +15,7 @@ const fn part(name: &'static str, jobs: &'static [Job]) -> Part {
 
 pub(super) const PARTS: &[Part] = &[
     part("features", FEATURES),
+    part("core", CORE),
     part("quick", QUICK),
     part("packages", PACKAGES),
     part("platforms", &[Job::xtask("Windows, ARM, macOS, musl, WASI and the browser", &["check-platforms"])]),
@@ -36,6 +37,16 @@ const FEATURES: &[Job] = &[
     Job::xtask("each feature of each crate alone", &["check-features"]),
     Job::xtask("the public items with default features", &["check-compatibility"]),
     Job::script("the HTML documentation", &[".ci/check-documentation"]),
+];
+
+/// The cache of one process, without `sharing`, `audit` and `eviction`.
+const CORE: &[Job] = &[
+    Job::new("the attributes without features", Run::Alone("hydracache", &["--tests"])),
+    Job::new(
+        "the engine without features",
+        Run::Alone("hydracache-runtime", &["--tests", "--features=test-util"]),
+    ),
+    Job::tests("programs that ask for a missing feature", "without_features", &[]),
 ];
 
 const QUICK: &[Job] = &[

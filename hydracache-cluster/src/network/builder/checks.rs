@@ -105,7 +105,7 @@ mod tests {
     fn a_node_that_may_found_a_cluster_needs_founders_if_a_seed_is_a_name() {
         let node = |seed: &str| HydraCluster::builder("orders").node_id("a").seed("127.0.0.1:1").seed(seed);
         let problems = node("nodes:7400").problems();
-        assert!(matches!(&problems[..], [one] if one.contains("`nodes:7400`") && one.contains("`founders`")));
+        std::assert_matches!(&problems[..], [one] if one.contains("`nodes:7400`") && one.contains("`founders`"));
         for accepted in [
             node("nodes:7400").founders(2),
             node("nodes:7400").founders(1),

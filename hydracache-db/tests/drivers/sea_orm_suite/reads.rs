@@ -70,7 +70,7 @@ pub(crate) async fn errors_have_context_and_are_not_cached(place: Place) {
     let read = || cache.entity::<String>("user", 7).with_name("load-user");
     let error = read().sea_one(|| name_of(db.clone(), 7)).await.unwrap_err();
     assert_eq!(error.kind(), DbErrorKind::NotFound);
-    assert!(matches!(error.downcast_ref(), Some(DbErr::RecordNotFound(_))));
+    std::assert_matches!(error.downcast_ref(), Some(DbErr::RecordNotFound(_)));
     assert_eq!(
         (error.operation(), error.entity(), error.key()),
         ("load-user", Some("user"), Some("db:user:7"))

@@ -196,7 +196,7 @@ pub(crate) async fn require_one_ignores_a_cached_missing_row(place: Place) {
     let read = || Users::find_by_id(7).cached(&place.cache);
     let error = read().require_one(&place.db).await.unwrap_err();
     assert_eq!((error.kind(), error.entity()), (DbErrorKind::NotFound, Some("users")));
-    assert!(matches!(error.downcast_ref(), Some(DbErr::RecordNotFound(_))));
+    std::assert_matches!(error.downcast_ref(), Some(DbErr::RecordNotFound(_)));
     assert_eq!(read().one(&place.db).await.unwrap(), None);
     place.run("insert into users (id, name) values (7, 'Bond')").await;
     assert_eq!(read().one(&place.db).await.unwrap(), None, "the missing row is cached");

@@ -40,7 +40,8 @@ impl Captures {
         &self,
         hook: &TokenStream,
         value: &TokenStream,
-        (signature, bulk): (&Signature, Option<&Ident>),
+        signature: &Signature,
+        bulk: Option<&Ident>,
         uses: &mut Uses,
     ) -> Option<TokenStream> {
         let (mut before, mut inside) = (self.texts.clone(), Vec::new());

@@ -136,7 +136,7 @@ pub(crate) fn placeholder(value: &TokenStream, span: Span) -> TokenStream {
     compared(&quote_spanned!(generated(span)=> &(#value)), span)
 }
 
-/// The same for a placeholder that begins with a variable of generated code, and may be a cast.
+/// The expression of a placeholder that begins with a variable of generated code, and may be a cast.
 pub(super) fn local_placeholder(expr: &Expr, variable: &Ident) -> TokenStream {
     let span = expr.span();
     // The template may come from outside of the macro that defines the variable.

@@ -83,7 +83,7 @@ impl Expansion<'_> {
             quote_spanned!(span=> blocking(#site, move || #call))
         };
         let body = quote_spanned!(span=> #owning #runtime::Renewal::#renewal);
-        self.helper("renew", (bulk, &parameters), &quote_spanned!(span=> #runtime::Renewal), &body)
+        self.helper("renew", bulk, &parameters, &quote_spanned!(span=> #runtime::Renewal), &body)
     }
 
     fn movable_part(&self, bulk: &Bulk) -> TokenStream {
@@ -95,7 +95,8 @@ impl Expansion<'_> {
         let movable = |body| {
             self.helper(
                 "movable",
-                (bulk, &parameters),
+                bulk,
+                &parameters,
                 &quote_spanned!(span=> #runtime::Option<#runtime::MovableQuery>),
                 &body,
             )
@@ -110,7 +111,8 @@ impl Expansion<'_> {
         let output = quote_spanned!(span=> impl __Future<Output = <#returned as #runtime::Returned>::Output> + 'static);
         let query = self.helper(
             "query",
-            (bulk, &parameters),
+            bulk,
+            &parameters,
             &output,
             &quote_spanned!(span=> #owning async move { #call.await }),
         );
@@ -126,7 +128,8 @@ impl Expansion<'_> {
     fn helper(
         &self,
         name: &str,
-        (bulk, parameters): (&Bulk, &[TokenStream]),
+        bulk: &Bulk,
+        parameters: &[TokenStream],
         output: &TokenStream,
         body: &TokenStream,
     ) -> TokenStream {

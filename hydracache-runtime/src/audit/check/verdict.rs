@@ -157,7 +157,7 @@ impl Answer {
     /// # Panics
     ///
     /// If a caller has got the answer.
-    pub(super) async fn fail(&self, (mut suspect, message): (Suspect, String)) {
+    pub(super) async fn fail(&self, mut suspect: Suspect, message: String) {
         let auditor = self.auditor();
         let engine = &self.claim.engine;
         let began = Instant::now();

@@ -131,9 +131,9 @@ crate::__planted_bugs! {
     /// A running write hides nothing.
     NothingIsHidden,
     /// An entry that was verified before a write began stays a hit.
-    WindowKeepsCheckpoint,
+    HidingKeepsCheckpoint,
     /// A write stops hiding its targets before it has invalidated them.
-    WindowClosesEarly,
+    HidingClosesEarly,
     /// Only a write that fails or is cancelled does so.
     CancelledWriteShowsEarly,
     /// A value that was made of a hidden one is not hidden.
@@ -142,7 +142,7 @@ crate::__planted_bugs! {
     MissTakesHidden,
     /// A waiter takes the hidden value of a load that began before it.
     WaiterTakesHidden,
-    /// A read returns an entry that a write has removed between the look-up and the check of the windows.
+    /// A read returns an entry that a write has removed between the look-up and the check of the hidings.
     ShownAfterRemoval,
     /// A call that a write disturbs waits for the end of a load that it will refuse.
     DisturbedCallKeepsWaiting,
@@ -158,8 +158,8 @@ crate::__planted_bugs! {
     GateNeverGivesUp,
     /// A write hides its targets from the calls that were waiting before it began.
     LaterWriteHidesFromWaiter,
-    /// A window that replaces another counts as that of a new write.
-    ReplacedWindowIsNew,
+    /// A hiding that replaces another counts as that of a new write.
+    ReplacedHidingIsNew,
     /// Calls inside different writes never wait for each other's load.
     WritesShareNoLoad,
     /// A call inside a write takes an answer that the load of another write has not stored.

@@ -23,7 +23,7 @@ impl<'a> Quantity<'a> {
                 "a comma is ambiguous; write decimals with a point, and thousands without a separator",
             );
         }
-        *text = text.strip_prefix('+').unwrap_or(text);
+        *text = text.trim_prefix('+');
         let number = take_while(text, |letter| matches!(letter, '0'..='9' | '.' | '_')).replace('_', "");
         let (whole, decimals) = number.split_once('.').unwrap_or((&number, ""));
         let digits =

@@ -154,7 +154,7 @@ impl KeyOps<'_> {
             mode: if given.in_place { LoadMode::WithoutWaiting } else { LoadMode::Shared },
         };
         let tags = given.tags.map_or_default(|tags| tags());
-        Call::new(miss, (given.options, &tags), policy, request)
+        Call::new(miss, given.options, &tags, policy, request)
             .map_err(|invalid| invalid.1.about(invalid.0.key.as_str()))
     }
 }

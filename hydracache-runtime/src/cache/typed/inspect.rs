@@ -17,7 +17,7 @@ impl<T: MemoryValue> TypedCache<T> {
         &self.cache
     }
 
-    /// The same namespace with another value type. Does not allocate.
+    /// A view of this namespace with another value type. Does not allocate.
     ///
     /// ```
     /// # use hydracache_runtime as hydracache;

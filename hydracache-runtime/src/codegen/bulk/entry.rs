@@ -152,7 +152,7 @@ impl<F: CachedFn> Entries<'_, F> {
             lacks_key = call_key.lacks_text();
         }
         let mut key =
-            KeyEntry::find(values, self.cache, (look, database), self.declined, has_key.then_some(&call_key));
+            KeyEntry::find(values, self.cache, look, database, self.declined, has_key.then_some(&call_key));
         // As in a call of one key, a hit does not pay for the tags and the other options.
         if look != Question::Address && matches!(key.found, KeyState::Nothing) {
             key.options = with_pools(options(), database);
@@ -174,7 +174,8 @@ impl KeyEntry {
     fn find(
         values: Values,
         cache: Option<&HydraCache>,
-        (look, database): (Question, Option<Database>),
+        look: Question,
+        database: Option<Database>,
         declined: bool,
         call_key: Option<&KeyBuf>,
     ) -> Self {
@@ -182,7 +183,7 @@ impl KeyEntry {
         let call_key = call_key.map(|call_key| CallKey::new(call_key, &site.stem));
         let call_key = call_key.as_ref();
         let (found, at) = match call_key {
-            Some(call_key) if !declined => look_at(&values, cache, (look, database), call_key),
+            Some(call_key) if !declined => look_at(&values, cache, look, database, call_key),
             // A declined key has no address, and asking for one counts no bypass.
             _ if look == Question::Address => (KeyState::Nothing, NO_LOAD),
             _ => (KeyState::Nothing, decline(site, cache, call_key, look == Question::Refresh)),
@@ -208,7 +209,8 @@ impl KeyEntry {
 fn look_at(
     values: &Values,
     cache: Option<&HydraCache>,
-    (look, database): (Question, Option<Database>),
+    look: Question,
+    database: Option<Database>,
     call_key: &CallKey<'_>,
 ) -> (KeyState, Missed) {
     let site = values.site;

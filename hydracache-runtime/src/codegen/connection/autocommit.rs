@@ -41,7 +41,7 @@ impl<'a, T: Deref + ?Sized> Borrowed<'a, T> {
 
 /// Selected for a type that is no pointer.
 pub trait NoPointer: Sized {
-    /// The same reference.
+    /// Returns the reference unchanged.
     #[inline]
     #[must_use]
     fn __pointee(self) -> Self {

@@ -67,6 +67,6 @@ pub fn pending_any_entry(site: &'static CallSite) -> PendingInvalidation {
     }
     let runtime = Runtime::current();
     let chosen = with_function(site, |state| state?.expression_caches.clone());
-    // A cache that is first used during the write takes over its window and its pause from the default cache.
+    // A cache that is first used during the write takes over its hiding and its pause from the default cache.
     PendingInvalidation::of_function(site.escaped_namespace(), runtime.default_cache(), chosen)
 }

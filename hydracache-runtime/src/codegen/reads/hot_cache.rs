@@ -61,7 +61,7 @@ impl<F: CachedFn> Entries<'_, F> {
         let mut key = KeyBuf::only_compact();
         write_key(&mut key);
         let function = CurrentFunction::of(site);
-        let Some(mut candidate) = Candidate::find(&function, (site, format), self.cache, &key) else {
+        let Some(mut candidate) = Candidate::find(&function, site, format, self.cache, &key) else {
             return None;
         };
         let Some(mut hit) = candidate.hit(site, WINDOWS, self.function.database()) else { return None };
@@ -101,7 +101,8 @@ impl<'a> Candidate<'a> {
     #[cfg_attr(not(debug_assertions), inline(always))]
     fn find(
         function: &'a CurrentFunction,
-        (site, format): (&'static CallSite, &Format),
+        site: &'static CallSite,
+        format: &Format,
         cache: Option<&'a HydraCache>,
         key: &KeyBuf,
     ) -> Option<Self> {

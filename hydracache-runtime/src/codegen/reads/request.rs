@@ -6,6 +6,7 @@
 
 use std::cell::Cell;
 use std::future::{Future, poll_fn};
+use std::mem::DropGuard;
 use std::pin::pin;
 
 use crate::base::sync::thread_local;
@@ -118,20 +119,15 @@ impl Pending {
     /// Runs the function, or polls its future once, with the request in place until the look-up has taken it.
     /// Another attribute of the function may wait before the look-up.
     fn run<T>(&mut self, work: impl FnOnce() -> T) -> T {
-        /// Puts the earlier request back, also after a panic. Otherwise a later call would take this one.
-        struct Restore(Option<(&'static CallSite, Request)>);
-        impl Drop for Restore {
-            fn drop(&mut self) {
-                REQUESTED.with(|requested| requested.set(self.0));
-            }
-        }
         // The call may be a part of the loader of another `fetch`, whose report must survive this one.
         let outer = REPORTED.with(|reported| reported.replace(self.reported));
         let result = match self.request {
             None => work(),
             Some(request) => {
+                let earlier = REQUESTED.with(|requested| requested.replace(Some((self.site, request))));
+                // The earlier request returns even after a panic. Otherwise a later call would take this one.
                 let _restore =
-                    Restore(REQUESTED.with(|requested| requested.replace(Some((self.site, request)))));
+                    DropGuard::new(earlier, |earlier| REQUESTED.with(|requested| requested.set(earlier)));
                 let result = work();
                 // Later polls must not offer the request again, or a recursive call would take it.
                 let is_taken = REQUESTED.with(Cell::get).is_none();

@@ -49,7 +49,7 @@ pub trait IsFuture: Sized {
 
 impl<R: IntoFuture> IsFuture for FutureProbe<R> {}
 
-/// The same in a `Result`, an `Option` or a `Vec`.
+/// Selected for a `Result`, an `Option` or a `Vec` that contains a future.
 pub trait HoldsFuture {
     /// It holds one.
     fn __is_future(&self) -> ReturnsFuture {

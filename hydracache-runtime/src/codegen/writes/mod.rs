@@ -5,7 +5,7 @@
 //! | `invalidates.rs` | `#[invalidates]`: invalidates entries after a write |
 //! | `cache_put.rs` | `#[cache_put]`: stores the result of a write |
 //! | `write_body.rs` | the body of `#[invalidates]` and `#[cache_put]` |
-//! | `hiding.rs` | its window, which opens after the wait for its announcement |
+//! | `hiding.rs` | its hiding, which opens after the wait for its announcement |
 //! | `changing.rs` | targets that use a `&mut` argument |
 //! | `stack.rs` | the write attributes of one function are one write |
 //! | `at_commit.rs` | `#[invalidates(.., at = commit(tx))]`: invalidations that wait for the commit of a transaction |

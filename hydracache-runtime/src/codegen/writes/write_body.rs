@@ -48,7 +48,7 @@ impl WriteTargets {
         }
     }
 
-    /// The same for the targets of one attribute.
+    /// Collects the targets of one attribute.
     pub(super) fn of(
         known: &[PendingInvalidation],
         functions: &[&'static CallSite],

@@ -349,7 +349,8 @@ mod tests {
         let overflows = |n: u32| engine.validity.invalidate_tag(&format!("row:{n}")) == Fill::Overflowing;
         assert!((3_000..1_000_000).any(overflows));
         let steps = (0..1_000).take_while(|_| engine.validity.tags.is_full());
-        let steps = steps.map(|_| engine.share_tag_pass(Fill::Overflowing)).fold(0, |count, ()| count + 1);
+        let steps =
+            steps.map(|_| engine.sweeper().share_tag_pass(Fill::Overflowing)).fold(0, |count, ()| count + 1);
         assert!((100..1_000).contains(&steps), "{steps} steps");
         let left: Vec<i32> = (0..3_200).filter_map(|n| cache.peek(n.to_string()).unwrap()).collect();
         assert_eq!(left, (0..3_000).collect::<Vec<_>>());

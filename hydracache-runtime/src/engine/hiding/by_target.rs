@@ -1,4 +1,4 @@
-//! [`ByTarget`]: the open windows of a cache by their targets, so that a check compares a value only with the
+//! [`ByTarget`]: the open hidings of a cache by their targets, so that a check compares a value only with the
 //! writes that may reach it.
 
 use std::collections::hash_map::Entry;
@@ -12,7 +12,7 @@ use crate::base::sync::Arc;
 use crate::dependency::Kind;
 use crate::engine::{Target, Write};
 
-/// The windows that have one target.
+/// The hidings that have one target.
 type Group = SmallVec<Hider, 1>;
 
 #[derive(Debug, Default)]
@@ -64,7 +64,7 @@ impl ByTarget {
         self.unnamed.iter().position(|(known, _)| *known == wanted)
     }
 
-    /// Whether `test` holds for a group of windows that may reach this part of a value. `all` are the windows
+    /// Whether `test` holds for a group of hidings that may reach this part of a value. `all` are the hidings
     /// of all groups.
     pub(super) fn any_group(
         &self,
@@ -129,7 +129,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn each_window_that_reaches_a_part_is_found_until_it_is_removed(
+        fn each_hiding_that_reaches_a_part_is_found_until_it_is_removed(
             writes in prop::collection::vec(targets(), 1..6),
             text in NAME,
         ) {

@@ -16,7 +16,7 @@ use crate::engine::claims::disturbance::Disturbance;
 #[inline]
 pub(crate) fn meets_write(call: &Claim) -> bool {
     let Claim { engine, key, tags, .. } = call;
-    (engine.windows.is_worth_a_look() && is_hidden(call))
+    (engine.hidings.is_worth_a_look() && is_hidden(call))
         || (engine.in_doubt().has_abandoned() && engine.in_doubt().reaches(key.as_key(), tags))
 }
 
@@ -24,11 +24,11 @@ pub(crate) fn meets_write(call: &Claim) -> bool {
 fn is_hidden(call: &Claim) -> bool {
     let Claim { engine, key, tags, .. } = call;
     let expected = Value { key: Some(key.as_key()), tags, inner: None };
-    engine.windows.find(expected, ANY_CALL).is_some()
+    engine.hidings.find(expected, ANY_CALL).is_some()
         || engine
             .memory
             .peek(key.as_ref())
-            .is_some_and(|entry| engine.windows.is_hidden(key.as_ref(), &entry))
+            .is_some_and(|entry| engine.hidings.is_hidden(key.as_ref(), &entry))
 }
 
 pub(crate) fn is_spoiled(load: &Claim) -> bool {

@@ -1,4 +1,4 @@
-//! [`Hider`]: a window in one cache.
+//! [`Hider`]: a hiding in one cache.
 
 use std::panic::Location;
 use std::sync::Weak;
@@ -16,10 +16,10 @@ pub(crate) struct HidingWrite {
     pub(crate) since: Tick,
 }
 
-/// The caches that were first used during a write, and have taken over its window. `None` once it is closed.
+/// The caches that were first used during a write, and have taken over its hiding. `None` once it is closed.
 pub(super) type Adopters = PlainMutex<Option<Vec<Weak<Engine>>>>;
 
-/// A window in one cache.
+/// A hiding in one cache.
 #[derive(Debug, Clone)]
 pub(super) struct Hider {
     pub(super) targets: Arc<Write>,

@@ -11,7 +11,7 @@ const LONG_WRITE: Duration = Duration::from_secs(10);
 
 /// The sweeper calls it.
 pub(in crate::engine) fn report_long_writes(engine: &Engine) {
-    for hider in engine.windows.snapshot().iter().filter(|hider| hider.is_reported_here) {
+    for hider in engine.hidings.snapshot().iter().filter(|hider| hider.is_reported_here) {
         if engine.now() > hider.write.since.plus(nanos(LONG_WRITE)) {
             let place = hider.write.place;
             let why = format_args!("the write at {place} has run for over {LONG_WRITE:?}");

@@ -3,6 +3,7 @@
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
+use crate::base::features::SHARING;
 use crate::engine::Engine;
 use crate::invalidation::{CacheInvalidation, Ticket};
 
@@ -17,7 +18,7 @@ pub(crate) fn enable_announcements() {
 /// Whether any cache of the process announces its writes.
 #[inline]
 pub(crate) fn is_any_announced() -> bool {
-    IS_ENABLED.load(Ordering::Relaxed)
+    SHARING && IS_ENABLED.load(Ordering::Relaxed)
 }
 
 /// What an announced target is used for.

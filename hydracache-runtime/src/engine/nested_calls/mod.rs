@@ -65,7 +65,7 @@ impl<'a> Tracker<'a> {
             Arc::clone(&self.engine.config.clock),
             self.engine.config.sharing.lease.as_ref(),
             self.engine.leases.of_readers(),
-            Arc::clone(&self.engine.windows) as _,
+            Arc::clone(&self.engine.hidings) as _,
             Arc::clone(&self.engine.validity.tags.log),
         );
         self.engine.version_table.0.get_or_init(|| Arc::new(version_table))

@@ -69,7 +69,7 @@ impl Reporter<'_> {
             MissReason::Invalidated
         } else if !entry.is_fresh(|| now) {
             MissReason::Expired
-        } else if self.engine.windows.is_hidden(key, &entry) {
+        } else if self.engine.hidings.is_hidden(key, &entry) {
             MissReason::Hidden
         } else {
             MissReason::Bypassed

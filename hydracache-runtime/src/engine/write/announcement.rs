@@ -61,7 +61,7 @@ impl Announcement {
         }
     }
 
-    /// The same for a message with one invalidation.
+    /// Closes the announcement in a message with one invalidation, and returns that message.
     pub(super) fn close_after(&mut self, cache: &Engine, what: CacheInvalidation) -> CacheInvalidation {
         if self.0.is_empty() {
             return what;

@@ -84,7 +84,7 @@ impl Write {
         if self.targets.len() <= FEW_TARGETS { Some(&self.targets) } else { None }
     }
 
-    /// See [`Window::mark_beginning`](crate::engine::Window::mark_beginning).
+    /// See [`Hiding::mark_beginning`](crate::engine::Hiding::mark_beginning).
     pub(in crate::engine) fn mark_beginning(&self) {
         if !planted(PlantedBug::LaterWriteHidesFromWaiter) {
             self.began.store(next_id(), Ordering::Relaxed);

@@ -154,13 +154,7 @@ impl Kind {
     /// Requests packed numbers while `ask` asks a codec for a list. The request ends with the call, also
     /// after a panic, or a later list of another type would be packed.
     pub(super) fn wanted_in<T>(self, ask: impl FnOnce() -> T) -> T {
-        struct Reset;
-        impl Drop for Reset {
-            fn drop(&mut self) {
-                WANTED.set(None);
-            }
-        }
-        let _reset = Reset;
+        let _reset = std::mem::DropGuard::new((), |()| WANTED.set(None));
         WANTED.set(Some(self));
         ask()
     }

@@ -132,7 +132,7 @@ impl<'a, S: Serializer> Serializer for Packing<'a, S> {
     /// The lists and sets of the standard library come here.
     fn collect_seq<I: IntoIterator<Item: Serialize>>(self, list: I) -> Result<S::Ok, S::Error> {
         let elements = list.into_iter();
-        let length = exact_length(elements.size_hint());
+        let length = exact_length(&elements);
         if let Some((take, kind)) = self.1.taker_of(type_name::<I::Item>(), length) {
             let mut bytes = kind.room_for(length);
             for number in elements {
@@ -163,7 +163,8 @@ impl<'a, S: Serializer> Serializer for Packing<'a, S> {
 }
 
 /// The length that serde's own `collect_seq` tells a serializer.
-fn exact_length((least, most): (usize, Option<usize>)) -> Option<usize> {
+fn exact_length(elements: &impl Iterator) -> Option<usize> {
+    let (least, most) = elements.size_hint();
     if most == Some(least) { most } else { None }
 }
 

@@ -117,7 +117,7 @@ fn no_waker_runs_while_the_publisher_holds_its_lock() {
     drop(wakes);
     assert!(woken.0.load(Ordering::SeqCst));
     let received = receiving.as_mut().poll(&mut Context::from_waker(&waker));
-    assert!(matches!(received, Poll::Ready(Ok(event)) if event.key() == Some("a")));
+    std::assert_matches!(received, Poll::Ready(Ok(event)) if event.key() == Some("a"));
 }
 
 #[test]

@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-use super::claims;
 use super::entity_checks::any_row;
+use super::promises;
 use super::suspect::Suspect;
 use crate::functions::descriptors::call_site::CallSite;
 use crate::functions::descriptors::declared_tag::DeclaredTag;
@@ -70,7 +70,7 @@ impl WrittenTags {
         let declared: Vec<_> = writes().flat_map(Write::tags).collect();
         let mut texts: BTreeSet<_> = declared.iter().copied().flat_map(templates_in).collect();
         // The write of `user:7` also invalidates a read that is tagged `users`.
-        let with_writes = submitted::derives().filter(|entity| claims::is_written(entity.entity()));
+        let with_writes = submitted::derives().filter(|entity| promises::is_written(entity.entity()));
         texts.extend(with_writes.filter_map(EntityDescriptor::collection));
         texts.retain(|text| !TagTemplate::new(text).is_unknown());
         let mut words = BTreeSet::new();

@@ -3,7 +3,7 @@
 
 use super::entity_checks::report;
 use super::suspect::Suspect;
-use super::{claims, misspelled};
+use super::{misspelled, promises};
 use crate::problem::{ProblemKind, Problems};
 
 /// Reports each such tag. `manual` are the tags of code without attributes.
@@ -27,9 +27,9 @@ pub(in crate::functions) fn accept_triggers(problems: &Problems, tags: &[&str]) 
 /// A tag in `only` may be misspelled too. It is then reported once, with the spelling of the write.
 fn suspects() -> Vec<Suspect> {
     let mut all = misspelled::suspects();
-    for claim in claims::suspects() {
-        if !all.iter().any(|known| std::ptr::eq(known.site, claim.site) && known.tag == claim.tag) {
-            all.push(claim);
+    for promise in promises::suspects() {
+        if !all.iter().any(|known| std::ptr::eq(known.site, promise.site) && known.tag == promise.tag) {
+            all.push(promise);
         }
     }
     all

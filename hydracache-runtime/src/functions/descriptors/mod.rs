@@ -3,7 +3,7 @@
 //! | file | contains |
 //! |---|---|
 //! | `call_site.rs` | the descriptor of `#[cached]` |
-//! | `claims.rs` | its `only`, and the entities of its type |
+//! | `promises.rs` | its `only`, and the entities of its type |
 //! | `options.rs` | the values of its options |
 //! | `own_size.rs` | its `max_capacity` or `max_bytes` |
 //! | `function_state.rs` | what a runtime knows of such a function |
@@ -13,11 +13,11 @@
 //! | `declared_tag.rs` | a tag of an attribute: a template, or code that computes tags |
 
 pub(crate) mod call_site;
-mod claims;
 pub(crate) mod declared_tag;
 pub(crate) mod function_state;
 pub(crate) mod invalidator;
 pub(crate) mod module_defaults;
 pub(crate) mod options;
 pub(super) mod own_size;
+mod promises;
 pub(crate) mod tag_template;

@@ -20,9 +20,9 @@ pub struct TypeEntities {
     pub hidden: Vec<&'static str>,
     /// The tags by which any row of any of these entities invalidates a value.
     pub(crate) any_row: Vec<Tag>,
-    /// The same for the `hidden` ones.
+    /// The tags by which any row of a `hidden` entity invalidates a value.
     pub(crate) any_hidden_row: Vec<Tag>,
-    /// The same for [`hidden_inside`](Self::hidden_inside).
+    /// Such tags for the entities in [`hidden_inside`](Self::hidden_inside).
     pub(crate) any_hidden_inner_row: Vec<Tag>,
     /// The tags by which only a write of all rows of an `inner` or `hidden` entity invalidates a value. A row
     /// brings them too, but an empty list has no row.

@@ -465,9 +465,9 @@ mod tests {
         let (cache, what_if) = (HydraCache::local().build(), WhatIf::default());
         observe(&cache.engine);
         what_if.advance(&cache.engine);
-        assert!(!what_if.is_running() && cache.engine.events().watched().is_nothing());
+        assert!(!what_if.is_running() && cache.engine.inspector().events().watched().is_nothing());
         let first = what_if.report(&cache.engine);
         assert!(matches!(first, Some(WhatIfReport::Collecting { ready_in_s: Some(80..=90) })), "{first:?}");
-        assert!(what_if.is_running() && !cache.engine.events().watched().is_nothing());
+        assert!(what_if.is_running() && !cache.engine.inspector().events().watched().is_nothing());
     }
 }

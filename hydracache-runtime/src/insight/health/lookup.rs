@@ -7,7 +7,7 @@ use crate::functions::submitted;
 use crate::key::tag::{entities, shorthand};
 
 /// Follows each advice to write `only`.
-pub(super) const PROMISE: &str = "`only` claims that no other row changes the value";
+pub(super) const PROMISE: &str = "`only` promises that no other row changes the value";
 
 /// A function that returns one row of an entity, perhaps in a wrapper.
 #[derive(Clone, Copy)]

@@ -40,7 +40,7 @@ const CHEAP_MS: f64 = 0.000_5;
 const ROUND_TRIP_MS: f64 = 0.05;
 
 const MAY_LAG: &str = "If it may lag behind them, add `independent` and a `ttl`, or wrap individual calls in \
-                       `untracked(..)`. Both claim that a stale result does no harm until it expires, which \
+                       `untracked(..)`. Both promise that a stale result does no harm until it expires, which \
                        is not true of a permission";
 
 /// Something that is wrong with a function.

@@ -45,7 +45,7 @@ pub(crate) fn covers(start: &str, tag: &str) -> bool {
         || implied::may_follow_from(start, tag)
 }
 
-/// The same for any tag with this first segment.
+/// Whether `start` may cover some tag with this first segment.
 pub(crate) fn covers_segment(start: &str, segment: &str) -> bool {
     // A start without a `:` may end inside the first segment, which is then unknown.
     find_byte(start, b':').is_none_or(|end| segment == &start[..end] || segment == "db")

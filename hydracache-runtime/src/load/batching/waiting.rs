@@ -50,7 +50,8 @@ where
         &self,
         group: &Group,
         batch: Arc<Batch<K, V>>,
-        (own, reason): (&Member<K>, Reason),
+        own: &Member<K>,
+        reason: Reason,
         deadline: Tick,
     ) -> Next<K, V> {
         // The query may need a key that this call has claimed. If the wait would be such a deadlock, the call

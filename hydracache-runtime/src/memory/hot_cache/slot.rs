@@ -62,7 +62,8 @@ impl Slot {
     #[inline(never)]
     pub(super) fn fill(
         &self,
-        (space, key): (KeySpace, KeyParts<'_>),
+        space: KeySpace,
+        key: KeyParts<'_>,
         hash: u64,
         entry: &Arc<Entry>,
         register: impl FnOnce() -> bool,

@@ -17,7 +17,7 @@
 //! 3. **If no load ends for as long as makes one overdue, the gate gives up** until it is idle, because the
 //!    waiters may hold all connections.
 //! 4. **A waiting call is hidden only by the writes that began before it,** so it takes its hit when those
-//!    have ended. See `Window::mark_beginning`.
+//!    have ended. See `Hiding::mark_beginning`.
 //!
 //! Rule 1 alone would add loads to a full pool. Each detail is needed too:
 //!

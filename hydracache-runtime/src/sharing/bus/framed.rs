@@ -143,7 +143,7 @@ mod tests {
         let mut receiver = bus.subscribe();
         bus.publish_frame(frame::encode("orders", &message(1)).unwrap());
         let received = receiver.recv().now_or_never();
-        assert!(matches!(received, Some(CacheInvalidationReceive::Message(got)) if got == message(1)));
+        std::assert_matches!(received, Some(CacheInvalidationReceive::Message(got)) if got == message(1));
         assert_eq!(bus.subscribe().positions(), [message(1).position().clone()]);
         assert_eq!(bus.replay("a", 7, 1..=1).now_or_never().unwrap().unwrap(), Some(vec![message(1)]));
     }

@@ -169,7 +169,7 @@ impl Model {
     /// Stores the value of an intent.
     pub(crate) fn put_meant(&mut self, closed: &Closed, value: u32, life: Life) {
         self.put(closed.key, value, life, false);
-        // The same as for a fill: the value belongs to the time before the typed cache was cleared.
+        // As after a fill, the value belongs to the time before the typed cache was cleared.
         self.kept.get_mut(closed.key).expect("the key was just stored").hidden = closed.cleared;
     }
 

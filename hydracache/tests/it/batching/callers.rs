@@ -90,7 +90,7 @@ async fn a_runner_in_the_queue_of_a_busy_thread_keeps_its_members() {
     tokio::spawn(async { std::thread::spawn(advance).join().unwrap() });
     (0..500).for_each(|_| drop(tokio::spawn(async {})));
     for call in calls {
-        assert!(matches!(call.await, Ok(Ok(Some(_)))));
+        std::assert_matches!(call.await, Ok(Ok(Some(_))));
     }
     assert_eq!(desk.asked(), [[1, 2]]);
 }

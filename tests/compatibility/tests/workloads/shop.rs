@@ -19,7 +19,7 @@ const REQUESTS: usize = 4_000;
 pub(crate) enum Style {
     /// No derive. Reads and writes state the tags of the row and of its shelf.
     Plain,
-    /// The same attributes, with the derive.
+    /// The attributes have their tags, and the rows have the derive too.
     Derived,
     /// Only the derive gives tags to the reads. A write names its row.
     Untagged,

@@ -242,7 +242,7 @@ pub async fn caller_of_stars(db: &Db, topic: i64) -> Option<Vec<Stars>> {
     stars(db, topic).await.ok()
 }
 
-// The same with macros.
+// These reads use the macros of sqlx.
 
 #[cached(skip(db))]
 pub async fn macro_by_id(db: &Db, id: PostId) -> Result<Option<String>> {

@@ -75,7 +75,7 @@ impl Browser {
         Self::test_at(async || start(service), async |browser, _| test(browser).await).await;
     }
 
-    /// The same with whatever `start` returns beside the address of a page.
+    /// Runs a test with whatever `start` returns beside the address of a page.
     pub async fn test_at<S>(start: impl AsyncFnOnce() -> (S, String), test: impl AsyncFnOnce(&Self, &S)) {
         let Some(driver) = test_tools::servers::server("HYDRACACHE_TEST_WEBDRIVER") else { return };
         let (service, page) = start().await;

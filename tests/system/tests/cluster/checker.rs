@@ -59,7 +59,7 @@ pub(crate) struct Report {
     pub(crate) unconfirmed: usize,
     /// A few of the stale reads.
     pub(crate) stale: Vec<String>,
-    /// The same if unconfirmed writes count too.
+    /// The reads that are older than any write, even an unconfirmed one.
     pub(crate) older_than_any_write: Vec<String>,
     /// The longest read of each node.
     pub(crate) slowest: Vec<Duration>,

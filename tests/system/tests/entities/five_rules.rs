@@ -1,5 +1,5 @@
-//! Seeded reads, tags and writes. A value may be stale only after a false claim, or if its type hides its
-//! rows. A true claim must save the load.
+//! Seeded reads, tags and writes. A value may be stale only after a false promise, or if its type hides its
+//! rows. A true promise must save the load.
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
@@ -195,9 +195,9 @@ const TAGS: [&str; 14] = [
     "dive_log:1",
 ];
 
-/// What a read claims about a value, by the five rules.
+/// What a read promises about a value, by the five rules.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Claim {
+enum Promise {
     None,
     LookupById,
     OnlyRows,
@@ -207,12 +207,12 @@ enum Claim {
 impl Read {
     fn draw(number: u64, random: &mut Rng) -> Self {
         let mut tags = || [(); 2].map(|()| random.choice(TAGS).unwrap());
-        let (tags, claimed) = (tags(), tags());
+        let (tags, promised) = (tags(), tags());
         let value = random.u64(..2);
         let filters = [Filter::All, Filter::Id(value), Filter::Club(value), Filter::Deeper(5 * value)];
         let only = match random.u8(..4) {
             0 => Only::Rows,
-            1 => Only::Tags(claimed),
+            1 => Only::Tags(promised),
             _ => Only::Unset,
         };
         Self {
@@ -224,17 +224,17 @@ impl Read {
         }
     }
 
-    fn claimed(&self) -> &[&'static str] {
+    fn promised(&self) -> &[&'static str] {
         if let Only::Tags(tags) = &self.only { tags } else { &[] }
     }
 
     fn is_tagged_with_any_diver(&self) -> bool {
         self.tags.iter().any(|tag| ["divers", "diver:*"].contains(tag))
-            || self.claimed().contains(&"diver:*")
-            || self.claimed() == ["divers"; 2]
+            || self.promised().contains(&"diver:*")
+            || self.promised() == ["divers"; 2]
     }
 
-    fn claim(&self, value: &[Diver]) -> Claim {
+    fn promise(&self, value: &[Diver]) -> Promise {
         let own_row = match self.shape.holds {
             Holds::One => value.first().map(|row| format!("diver:{}", row.id)),
             Holds::OneInside(name)
@@ -244,18 +244,18 @@ impl Read {
             Holds::List | Holds::Named(None) | Holds::Hidden => None,
         };
         match self.only {
-            _ if self.is_tagged_with_any_diver() => Claim::None,
-            Only::Tags(_) => Claim::OnlyTags,
-            Only::Rows => Claim::OnlyRows,
-            Only::Unset if own_row.is_some_and(|tag| self.tags.contains(&&*tag)) => Claim::LookupById,
-            Only::Unset => Claim::None,
+            _ if self.is_tagged_with_any_diver() => Promise::None,
+            Only::Tags(_) => Promise::OnlyTags,
+            Only::Rows => Promise::OnlyRows,
+            Only::Unset if own_row.is_some_and(|tag| self.tags.contains(&&*tag)) => Promise::LookupById,
+            Only::Unset => Promise::None,
         }
     }
 
     /// Whether the rules let a write of this row with these tags invalidate the value.
     fn is_invalidated(&self, value: &[Diver], id: u64, written: &[String]) -> bool {
         let holds = self.shape.holds;
-        let is_declared = |tag: &String| self.tags.iter().chain(self.claimed()).any(|own| own == tag);
+        let is_declared = |tag: &String| self.tags.iter().chain(self.promised()).any(|own| own == tag);
         if self.is_tagged_with_any_diver() || written.iter().any(is_declared) {
             return true;
         }
@@ -265,13 +265,13 @@ impl Read {
         let is_named = matches!(holds, Holds::Named(_));
         let is_import = written == ["divers"];
         let is_contained = !is_named && value.iter().any(|row| row.id == id);
-        let may_enter = match (self.claim(value), holds) {
-            (Claim::None, _) | (Claim::LookupById, Holds::ListInside(_)) => true,
-            (Claim::LookupById, Holds::OptionInside(_)) | (Claim::OnlyRows, Holds::One | Holds::List) => {
+        let may_enter = match (self.promise(value), holds) {
+            (Promise::None, _) | (Promise::LookupById, Holds::ListInside(_)) => true,
+            (Promise::LookupById, Holds::OptionInside(_)) | (Promise::OnlyRows, Holds::One | Holds::List) => {
                 value.is_empty()
             }
-            (Claim::LookupById | Claim::OnlyRows, _) => is_named,
-            (Claim::OnlyTags, _) => matches!(holds, Holds::Named(Some(_))),
+            (Promise::LookupById | Promise::OnlyRows, _) => is_named,
+            (Promise::OnlyTags, _) => matches!(holds, Holds::Named(Some(_))),
         };
         is_import || is_contained || may_enter
     }
@@ -300,8 +300,8 @@ fn write_any(table: &Table, random: &mut Rng) -> (u64, Vec<String>) {
     (id, tags)
 }
 
-/// Counts the stale values of each claim.
-fn play(seed: u64, stale: &mut BTreeMap<Claim, u64>) {
+/// Counts the stale values of each promise.
+fn play(seed: u64, stale: &mut BTreeMap<Promise, u64>) {
     let mut random = Rng::with_seed(seed);
     let table = Table::default();
     let reads: Vec<_> = (0..40).map(|number| Read::draw(number, &mut random)).collect();
@@ -313,23 +313,23 @@ fn play(seed: u64, stale: &mut BTreeMap<Claim, u64>) {
             let case =
                 format!("seed {seed}, round {round}: `{name}` had {value:?} before {written:?}: {read:?}");
             let is_invalidated = read.is_invalidated(value, id, &written);
-            let claim = read.claim(value);
+            let promise = read.promise(value);
             let loads = table.loads.get();
             *value = (read.shape.cached)(&table, read);
             assert_eq!(table.loads.get() > loads, is_invalidated, "{case}");
             if *value != (read.shape.uncached)(table.select(read.filter)) {
-                assert!(claim != Claim::None || read.shape.holds == Holds::Hidden, "stale: {case}");
-                *stale.entry(claim).or_default() += 1;
+                assert!(promise != Promise::None || read.shape.holds == Holds::Hidden, "stale: {case}");
+                *stale.entry(promise).or_default() += 1;
             }
         }
     }
 }
 
 #[test]
-fn only_a_false_claim_or_a_hidden_row_leaves_a_value_stale() {
+fn only_a_false_promise_or_a_hidden_row_leaves_a_value_stale() {
     let mut stale = BTreeMap::new();
     for seed in 0..40 {
         Runtime::isolated().sync_scope(|| play(seed, &mut stale));
     }
-    assert_eq!(stale.len(), 4, "each kind of claim is false sometimes, and the test sees that: {stale:?}");
+    assert_eq!(stale.len(), 4, "each kind of promise is false sometimes, and the test sees that: {stale:?}");
 }

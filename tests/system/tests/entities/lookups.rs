@@ -48,7 +48,7 @@ async fn only_the_tag_of_its_own_row_from_its_arguments_keeps_a_value_exact() {
         declared (tags = ["pupil:1"]) -> Pupil = Pupil(1);
         computed (tags = [Pupil::entity_tag(&1), "terms"]) -> Pupil = Pupil(1);
         unique (only = []) -> Pupil = Pupil(1);
-        claimed_absence (only = ["pupil:1"]) -> Option<Pupil> = None;
+        promised_absence (only = ["pupil:1"]) -> Option<Pupil> = None;
     };
     for (name, read) in open {
         assert!(ends("pupil:7", read), "{name}");

@@ -104,7 +104,7 @@ async fn only_needs_the_rows_of_a_page() {
 }
 
 #[hydracache::test(audit = false)]
-async fn no_claim_spares_the_writes_of_inner_rows_that_have_no_tag() {
+async fn no_promise_spares_the_writes_of_inner_rows_that_have_no_tag() {
     #[derive(Clone, HydraCacheEntity)]
     #[hydracache(entity = "baker", id = u64)]
     struct Signature;

@@ -43,9 +43,9 @@ const OPEN: [&str; 12] = [
     "by id with the collection",
     "with a list inside",
     "with an unseen row inside",
-    "empty with a claim",
-    "with an unseen row and an empty claim",
-    "with an unseen row and a claim",
+    "empty with a promise",
+    "with an unseen row and an empty promise",
+    "with an unseen row and a promise",
 ];
 
 /// These contain actor 1, and no other actor changes them.
@@ -57,7 +57,7 @@ const EXACT: [&str; 8] = [
     "by column",
     "of parent",
     "with a row inside",
-    "with a claimed list inside",
+    "with a promised list inside",
 ];
 
 async fn read(db: &DbCache, name: &str) {
@@ -75,9 +75,9 @@ async fn read(db: &DbCache, name: &str) {
         "by id with the collection" => one(db.for_entity(1).key(name).tag("actors"), actor).await,
         "with a list inside" => one(db.for_entity(1).key(name), play).await,
         "with an unseen row inside" => one(db.entity("solo", 1).key(name), solo).await,
-        "empty with a claim" => all(db.for_collection::<Actor>().key(name).only([]), Vec::new()).await,
-        "with an unseen row and an empty claim" => one(db.entity("solo", 1).key(name).only([]), solo).await,
-        "with an unseen row and a claim" => one(db.cached().key(name).only(["solo:1".into()]), solo).await,
+        "empty with a promise" => all(db.for_collection::<Actor>().key(name).only([]), Vec::new()).await,
+        "with an unseen row and an empty promise" => one(db.entity("solo", 1).key(name).only([]), solo).await,
+        "with an unseen row and a promise" => one(db.cached().key(name).only(["solo:1".into()]), solo).await,
         "by id" => one(db.for_entity(1).key(name), actor).await,
         "by name of entity" => one(db.entity("actor", 1).key(name), actor).await,
         "in a collection" => one(db.entity("actor", 1).key(name).collection_tag("actors"), actor).await,
@@ -108,7 +108,7 @@ async fn invalidated_by(write: impl Fn(&DbCache) -> WriteReceipt) -> Vec<&'stati
 }
 
 #[hydracache::test(audit = false)]
-async fn each_writer_of_a_row_invalidates_all_but_lookups_and_claims() {
+async fn each_writer_of_a_row_invalidates_all_but_lookups_and_promises() {
     let writes: [fn(&DbCache, u64) -> WriteReceipt; 4] = [
         |db, id| db.cache().invalidate_tag(Actor::entity_tag(&id)),
         |db, id| db.invalidate_tag(Actor::entity_tag(&id)),
@@ -129,7 +129,7 @@ async fn a_write_of_all_rows_invalidates_each_query() {
 }
 
 #[hydracache::test(audit = false)]
-async fn a_claimed_tag_counts_and_the_row_of_another_namespace_does_not() {
+async fn a_promised_tag_counts_and_the_row_of_another_namespace_does_not() {
     assert_eq!(invalidated_by(|db| db.invalidate_tag("actors_of:3")).await, ["list", "of parent"]);
     let other = DbCache::new(cache(), "studio");
     assert_eq!(invalidated_by(|_| other.invalidate_entity::<Actor>(7)).await, [""; 0]);

@@ -49,7 +49,7 @@ fn cached() -> [bool; 4] {
 }
 
 #[hydracache::test]
-async fn it_reloads_what_any_row_can_change_and_respects_claims() {
+async fn it_reloads_what_any_row_can_change_and_respects_promises() {
     fill().await;
     deliver_all(2).await;
     assert_eq!(cached(), [false, false, true, true]);

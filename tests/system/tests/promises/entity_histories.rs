@@ -62,7 +62,7 @@ struct Shirt {
     wearer: Box<Player>,
 }
 
-/// Its read claims that the write of a new member invalidates it.
+/// Its read promises that the write of a new member invalidates it.
 #[derive(Clone, PartialEq, Serialize, Deserialize, HydraCacheEntity)]
 #[hydracache(entity = "roster")]
 struct Roster {

@@ -7,7 +7,7 @@ const SEED: u64 = 0x9E37_79B9_7F4A_7C15;
 /// Release 2 asks more of their values.
 const STRICTER: [&str; 6] = ["tag", "tag_of_value", "default_tag", "dependent", "when", "entity"];
 
-/// The same key stands for other arguments.
+/// The changes after which a key stands for other arguments.
 const OTHER_KEYS: [&str; 2] = ["key", "swapped"];
 
 fn numbers(printed: &str) -> Vec<u64> {

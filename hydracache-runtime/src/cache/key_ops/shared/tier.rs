@@ -38,7 +38,7 @@ impl KeyOps<'_> {
         }
         // The token is taken before the tier is read, so that an invalidation meanwhile refuses the copy.
         let token = self.fill_token(text)?;
-        let hiders = with_found_writes(self.engine, self.engine.windows.snapshot());
+        let hiders = with_found_writes(self.engine, self.engine.hidings.snapshot());
         let mut value = None;
         let taker = Taker {
             format,
@@ -103,7 +103,7 @@ impl KeyOps<'_> {
     async fn tier_contains(&self, text: &str) -> bool {
         let (Some(tier), Ok(key)) = (second_tier(self.engine), self.owned_key(text)) else { return false };
         let mut take = |_: &FoundInTier| Some(EntryTags::default());
-        let hiders = with_found_writes(self.engine, self.engine.windows.snapshot());
+        let hiders = with_found_writes(self.engine, self.engine.hidings.snapshot());
         for fingerprint in tier.types_of(key.as_str()).await {
             let found = tier.find(self.engine, key.as_str(), fingerprint, "", &mut take).await;
             if found.is_some_and(|found| !found.is_hidden(&hiders, key.as_str())) {

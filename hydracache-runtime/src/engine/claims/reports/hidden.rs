@@ -9,7 +9,7 @@ impl LoadReporter<'_> {
     /// Counts a call that has missed, if it would have been a hit without the running writes.
     #[inline]
     pub(in crate::engine) fn count_if_hidden(self) {
-        if self.claim.engine.windows.is_worth_a_look() {
+        if self.claim.engine.hidings.is_worth_a_look() {
             self.count_hidden();
         }
     }
@@ -22,7 +22,7 @@ impl LoadReporter<'_> {
             return;
         }
         let Some(entry) = engine.memory.peek(key.as_ref()) else { return };
-        let Some(write) = engine.windows.hiding_write(key.as_ref(), &entry) else { return };
+        let Some(write) = engine.hidings.hiding_write(key.as_ref(), &entry) else { return };
         if !engine.is_usable_now(&entry) || self.claim.hidden_call().hidden_state().is_some() {
             return;
         }

@@ -236,8 +236,8 @@ fn why_unused(engine: &Engine, is_bypassed: bool) -> Option<Unused> {
 
 fn hiding_write(engine: &Engine, key: &str, entry: &FoundEntry, calendar: Calendar) -> Option<RunningWrite> {
     let stored = entry.stored.as_ref().filter(|_| entry.ended.is_none())?;
-    let write = engine.windows.hiding_write(engine.key(key), stored)?;
-    let is_here = engine.windows.snapshot().reach(key, &stored.tags, stored.dependencies().map(|all| &**all));
+    let write = engine.hidings.hiding_write(engine.key(key), stored)?;
+    let is_here = engine.hidings.snapshot().reach(key, &stored.tags, stored.dependencies().map(|all| &**all));
     let author = AuthorReport::from(&Author::Code(write.place));
     Some(RunningWrite { since: is_here.then(|| calendar.unix(write.since)), author })
 }

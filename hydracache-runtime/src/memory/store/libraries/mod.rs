@@ -5,8 +5,8 @@ mod tiny_lfu;
 
 use std::sync::Arc;
 
-use self::s3_fifo::S3FifoStore;
-use self::tiny_lfu::TinyLfuStore;
+pub(crate) use self::s3_fifo::S3FifoStore;
+pub(crate) use self::tiny_lfu::TinyLfuStore;
 use super::{AnyStore, Capacity, ClockStore, Eviction};
 use crate::base::platform::IN_BROWSER;
 

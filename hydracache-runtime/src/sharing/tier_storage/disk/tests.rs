@@ -219,7 +219,7 @@ fn a_fault_that_has_passed_is_withdrawn_after_a_write() {
     assert_eq!(tier.problems().len(), 2);
 
     store(&tier, "small", HOUR);
-    assert!(matches!(&tier.problems()[..], [lasting] if lasting.to_string().contains("too large")));
+    std::assert_matches!(&tier.problems()[..], [lasting] if lasting.to_string().contains("too large"));
 }
 
 #[test]

@@ -69,7 +69,7 @@ impl Bench {
         Self { bus, publisher: format!("node-{name:016x}"), generation }
     }
 
-    /// The same publisher after a restart.
+    /// This publisher after a restart.
     pub(super) fn restarted(&self) -> Self {
         Self { generation: self.generation.wrapping_add(1), ..self.clone() }
     }

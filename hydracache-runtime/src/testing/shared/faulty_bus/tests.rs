@@ -124,9 +124,9 @@ fn closing_ends_a_pending_recv() {
     let mut waiting = bench.receiver.recv();
     assert!((&mut waiting).now_or_never().is_none());
     bench.bus.close_receivers();
-    assert!(matches!(waiting.now_or_never(), Some(CacheInvalidationReceive::Closed)));
+    std::assert_matches!(waiting.now_or_never(), Some(CacheInvalidationReceive::Closed));
     bench.publish(1..=1);
-    assert!(matches!(bench.receiver.recv().now_or_never(), Some(CacheInvalidationReceive::Closed)));
+    std::assert_matches!(bench.receiver.recv().now_or_never(), Some(CacheInvalidationReceive::Closed));
     bench.receiver = bench.bus.subscribe();
     bench.publish(2..=2);
     assert_eq!(bench.received(), [2]);

@@ -47,7 +47,7 @@ macro_rules! cured_lookups {
             let cured = while_hiring(|id| _ = after(id)).await;
             assert_cured("invalidated_often", $advised, [&warned, &cured]);
             let cure = &warned["invalidated_often"];
-            assert_eq!(cure.contains("`only = "), cure.contains("`only` claims that no other row"), "{cure}");
+            assert_eq!(cure.contains("`only = "), cure.contains("`only` promises that no other row"), "{cure}");
         }
     )*};
 }

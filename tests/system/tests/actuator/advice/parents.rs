@@ -60,7 +60,7 @@ async fn a_list_gets_a_tag_of_its_own_and_not_that_of_the_parents_row() {
     for part in [
         "If `album_id` chooses the rows",
         "old and new tag",
-        "`only` claims",
+        "`only` promises",
         "dry run",
         "rows.md#narrow-a-list",
     ] {
@@ -103,12 +103,12 @@ async fn a_tag_that_an_insert_invalidates_moves_into_only() {
         photos(folder)
     }
     #[cached(only = ["photos", "photos_of:{folder}"], tags = ["settings"])]
-    fn claimed(folder: u64) -> Vec<Photo> {
+    fn promised(folder: u64) -> Vec<Photo> {
         photos(folder)
     }
 
     let before = while_uploading(|id| _ = tagged(id)).await;
-    let after = while_uploading(|id| _ = claimed(id)).await;
+    let after = while_uploading(|id| _ = promised(id)).await;
     let advised =
         r#"replace `photos` and `photos_of:{folder}` with `only = ["photos", "photos_of:{folder}"]`"#;
     assert_cured("invalidated_often", advised, [&before, &after]);

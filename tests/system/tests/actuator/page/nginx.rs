@@ -146,7 +146,7 @@ async fn events_go_on_after_a_restart_and_none_is_shown_twice() {
         nginx.interrupt(&restarted).await;
         restarted.cause_event("note:after", browser).await;
 
-        // The same application sends its latest events again.
+        // The application that is still running sends its latest events again.
         nginx.interrupt(&restarted).await;
         restarted.cause_event("note:last", browser).await;
         assert_eq!(browser.value("document.querySelectorAll('.events tbody tr').length").await, 3);

@@ -28,7 +28,7 @@ fn stated(source: u64) -> u64 {
 #[cached(name = "formatted", skip(source))]
 #[rustfmt::skip]
 fn formatted(source: u64) -> u64 {
-    // The same as before.
+    // This line is unchanged.
     [source,].map(|one| { one.max(1) })[0]
 }
 

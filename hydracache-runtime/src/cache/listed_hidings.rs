@@ -1,31 +1,31 @@
-//! [`ListedWindows`]: hides the targets of a commit list.
+//! [`ListedHidings`]: hides the targets of a commit list.
 
 use std::mem;
 use std::panic::Location;
 
 use crate::cache::pending_invalidation::PendingInvalidation;
-use crate::engine::Window;
+use crate::engine::Hiding;
 
 /// Targets that were added at one place.
 struct Group {
     place: &'static Location<'static>,
     targets: Vec<PendingInvalidation>,
-    _window: Option<Window>,
+    _hiding: Option<Hiding>,
 }
 
 /// Dropping it shows the targets again.
 #[derive(Default)]
-pub(super) struct ListedWindows {
+pub(super) struct ListedHidings {
     open: Vec<Group>,
     /// What is hidden only once the transaction may commit.
     waiting: Vec<(PendingInvalidation, &'static Location<'static>)>,
 }
 
-impl ListedWindows {
-    /// Each check of an entry may ask all windows. So groups of a similar size are merged, which leaves a
+impl ListedHidings {
+    /// Each check of an entry may ask all hidings. So groups of a similar size are merged, which leaves a
     /// logarithmic number for each place.
     pub(super) fn hide(&mut self, mut targets: Vec<PendingInvalidation>, place: &'static Location<'static>) {
-        // These close only after the merged window is open.
+        // These close only after the merged hiding is open.
         let mut replaced = Vec::new();
         while let Some(at) = self.open.iter().rposition(|group| group.place == place)
             && self.open[at].targets.len() <= targets.len()
@@ -34,8 +34,8 @@ impl ListedWindows {
             targets.append(&mut group.targets);
             replaced.push(group);
         }
-        let window = PendingInvalidation::hide(targets.iter(), place);
-        self.open.push(Group { place, targets, _window: window });
+        let hiding = PendingInvalidation::hide(targets.iter(), place);
+        self.open.push(Group { place, targets, _hiding: hiding });
     }
 
     pub(super) fn hide_later(&mut self, pending: PendingInvalidation, place: &'static Location<'static>) {

@@ -49,7 +49,7 @@ fn a_job_finds_the_values_that_it_has_computed_ahead() {
 }
 
 #[test]
-fn the_window_grows_to_a_delay_far_beyond_its_end() {
+fn the_intake_grows_to_a_delay_far_beyond_its_end() {
     runtime(HydraCache::local().max_capacity(100)).sync_scope(|| {
         let read_ahead = |ids: Range<u64>| loads(ids.flat_map(|id| [id + 40, id]));
         read_ahead(0..1_000);
@@ -59,7 +59,7 @@ fn the_window_grows_to_a_delay_far_beyond_its_end() {
 }
 
 #[test]
-fn popular_values_survive_a_scan_after_the_window_has_grown() {
+fn popular_values_survive_a_scan_after_the_intake_has_grown() {
     in_each_store(|size| {
         computed_again(0..15, size * 3 / 4);
         let percent = computed_again(15..18, size * 3 / 4);
@@ -96,7 +96,7 @@ fn a_scan_spares_popular_values_that_fill_most_of_the_cache() {
 }
 
 #[test]
-fn jobs_that_read_their_values_often_keep_the_window() {
+fn jobs_that_read_their_values_often_keep_the_intake() {
     for (values, most_percent) in [(48, 14), (60, 25), (75, 45)] {
         runtime(HydraCache::local().max_capacity(100)).sync_scope(|| {
             let job = |job: u64| rounds(4, job * values..(job + 1) * values);
@@ -109,7 +109,7 @@ fn jobs_that_read_their_values_often_keep_the_window() {
 
 /// While all reads of known keys hit, the new keys look like a scan.
 #[test]
-fn reads_of_the_latest_keys_keep_the_window() {
+fn reads_of_the_latest_keys_keep_the_intake() {
     let in_new_cache = || {
         let mut random = fastrand::Rng::with_seed(1);
         let mut run = |new: Range<u64>| {
@@ -127,7 +127,7 @@ fn reads_of_the_latest_keys_keep_the_window() {
 
 /// Four shards, with about 16 values each.
 #[test]
-fn the_window_also_grows_for_a_few_large_values() {
+fn the_intake_also_grows_for_a_few_large_values() {
     #[cached(max_bytes = "32MiB", weight = |_| 1 << 19)]
     fn image(id: u64) -> u64 {
         id
@@ -150,7 +150,7 @@ fn a_loop_above_the_capacity_hits() {
 }
 
 #[test]
-fn the_window_shrinks_when_popular_values_need_its_room() {
+fn the_intake_shrinks_when_popular_values_need_its_room() {
     runtime(HydraCache::local().max_capacity(100)).sync_scope(|| {
         computed_again(0..30, 75);
         let mixed = |calls: Range<u64>| loads(calls.flat_map(|call| [10_000 + call % 70, 20_000 + call]));

@@ -1,10 +1,10 @@
-//! The size of the window, which follows the workload.
+//! The size of the intake, which follows the workload.
 //!
 //! A key that returns soon after its eviction shows that its queue was too short. So that queue grows by the
 //! weight of the entry, and the other one shrinks. Such a key is *near*. A key that returns later is *far*,
 //! and counts much less.
 //!
-//! During a scan no keys return. The window then *lends* room to the clock, and takes it back if its own keys
+//! During a scan no keys return. The intake then *lends* room to the clock, and takes it back if its own keys
 //! return afterwards.
 //!
 //! It shrinks to between a quarter and a half of the store then. A job's first pass looks like a scan too, so
@@ -13,17 +13,17 @@
 use super::evicted::Departure;
 use super::slots::Queue;
 
-/// The window has at least this part of the capacity.
+/// The intake has at least this part of the capacity.
 const LEAST_PART: u64 = 12;
 
 /// The clock keeps this part of its shard. If it evicted nothing, no key could make it grow again.
 const CLOCK_PART: u64 = 16;
 
 /// A key is near if its queue has evicted at most this part of the shard's entries since.
-const NEAR_WINDOW_PART: usize = 8;
+const NEAR_INTAKE_PART: usize = 8;
 const NEAR_CLOCK_PART: usize = 4;
 
-/// The window always grows for a key that it has missed by this many entries, or by a quarter of a small
+/// The intake always grows for a key that it has missed by this many entries, or by a quarter of a small
 /// shard.
 const JUST_MISSED: usize = 16;
 
@@ -36,12 +36,12 @@ const SCAN: usize = 8;
 /// For this many insertions after an eviction, the store counts as full.
 const STILL_FULL: u32 = 32;
 
-pub(super) struct WindowSize {
+pub(super) struct IntakeSize {
     weight: u64,
     least: u64,
-    /// What the window has given to the clock during scans, and may take back.
+    /// What the intake has given to the clock during scans, and may take back.
     lent: u64,
-    /// The room that the window has proved to need: its weight when it last took back a part of a loan. Each
+    /// The room that the intake has proved to need: its weight when it last took back a part of a loan. Each
     /// key that the clock has lost and that returns lowers this by its weight.
     needed: u64,
     /// How many far keys have spoken for each queue since it last grew for them.
@@ -60,7 +60,7 @@ pub(super) struct Return {
     pub(super) weight: u64,
 }
 
-impl WindowSize {
+impl IntakeSize {
     pub(super) fn new(capacity: u64) -> Self {
         let least = capacity / LEAST_PART;
         Self {
@@ -78,7 +78,7 @@ impl WindowSize {
         self.weight
     }
 
-    /// Resizes the window for a key that has returned. `entries` is the number of entries in the shard.
+    /// Resizes the intake for a key that has returned. `entries` is the number of entries in the shard.
     pub(super) fn record_return(&mut self, key: Return, entries: usize, now: u32) {
         // A lone key in a scan may only share its print with an evicted one, so it settles no loan.
         if !self.is_scan(entries, now) {
@@ -87,15 +87,15 @@ impl WindowSize {
         self.last_return = now;
         if let Some(too_short) = self.short_queue(key, entries) {
             let weight = match too_short {
-                Queue::Window => self.weight.saturating_add(key.weight),
+                Queue::Intake => self.weight.saturating_add(key.weight),
                 Queue::Clock => self.weight.saturating_sub(key.weight),
             };
             self.set(weight);
         }
     }
 
-    /// Lends the clock the room of an entry that moves there during a scan. Otherwise a large window would
-    /// push the entry out. The window keeps half of the shard. For an entry that `is_hot` it goes down to a
+    /// Lends the clock the room of an entry that moves there during a scan. Otherwise a large intake would
+    /// push the entry out. The intake keeps half of the shard. For an entry that `is_hot` it goes down to a
     /// quarter, unless it has needed that room after an earlier loan.
     pub(super) fn give_way(&mut self, weight: u64, is_hot: bool, shard_weight: u64) {
         let before = self.weight;
@@ -108,7 +108,7 @@ impl WindowSize {
         }
     }
 
-    /// Notes the time of an eviction, and shrinks the window so that the clock keeps its part of `room`, see
+    /// Notes the time of an eviction, and shrinks the intake so that the clock keeps its part of `room`, see
     /// [`CLOCK_PART`].
     #[inline]
     pub(super) fn prepare_eviction(&mut self, room: u64, now: u32) {
@@ -132,13 +132,13 @@ impl WindowSize {
 
     /// Settles a part of the loan for a key that has returned.
     ///
-    /// A job that computes values ahead looks like a scan until it reads them. Each key that the window has
+    /// A job that computes values ahead looks like a scan until it reads them. Each key that the intake has
     /// lost then takes back its room. A key that the clock has lost shows that the clock needs the room.
     fn settle_loan(&mut self, key: Return) {
         match key.departure.queue {
             Queue::Clock => self.needed = self.needed.saturating_sub(key.weight),
-            Queue::Window if self.lent == 0 => {}
-            Queue::Window => {
+            Queue::Intake if self.lent == 0 => {}
+            Queue::Intake => {
                 self.set(self.weight.saturating_add(key.weight));
                 self.needed = self.weight;
             }
@@ -150,10 +150,10 @@ impl WindowSize {
     fn short_queue(&mut self, key: Return, entries: usize) -> Option<Queue> {
         let Departure { queue, evictions_since } = key.departure;
         match queue {
-            Queue::Window if evictions_since <= JUST_MISSED.min(entries / 4) => Some(queue),
+            Queue::Intake if evictions_since <= JUST_MISSED.min(entries / 4) => Some(queue),
             // The key belongs to a long loop, and only the clock can keep a part of a loop.
-            Queue::Window if !key.is_in_time => self.count_far_key(Queue::Clock),
-            Queue::Window if evictions_since <= entries / NEAR_WINDOW_PART => Some(queue),
+            Queue::Intake if !key.is_in_time => self.count_far_key(Queue::Clock),
+            Queue::Intake if evictions_since <= entries / NEAR_INTAKE_PART => Some(queue),
             Queue::Clock if evictions_since <= entries / NEAR_CLOCK_PART => Some(queue),
             _ if evictions_since < entries => self.count_far_key(queue),
             _ => None,

@@ -1,4 +1,4 @@
-//! Which rows a function depends on: all that its type holds or names, unless it claims otherwise.
+//! Which rows a function depends on: all that its type holds or names, unless it promises otherwise.
 
 use std::ops::Range;
 
@@ -34,7 +34,7 @@ impl CallSite {
     }
 
     /// The tags of `only`.
-    pub(in crate::functions) fn claimed_tags(&self) -> Vec<DeclaredTag> {
+    pub(in crate::functions) fn promised_tags(&self) -> Vec<DeclaredTag> {
         self.declared_tags()[self.positions_of_only()].to_vec()
     }
 
@@ -61,10 +61,10 @@ impl CallSite {
         if self.facts.only.is_none() {
             return;
         }
-        let claimed = tags.get_mut(self.positions_of_only()).unwrap_or_default();
+        let promised = tags.get_mut(self.positions_of_only()).unwrap_or_default();
         let is_collection = |tag: &Tag| entities::collection(tag.as_str()).is_some();
-        if !claimed.iter().all(is_collection) {
-            for tag in claimed.iter_mut().filter(|tag| is_collection(tag)) {
+        if !promised.iter().all(is_collection) {
+            for tag in promised.iter_mut().filter(|tag| is_collection(tag)) {
                 *tag = Reserved::InnerRow.tag(tag.as_str());
             }
         }
@@ -72,7 +72,7 @@ impl CallSite {
 
     /// The entities whose rows its type hides, and for which no tag of `only` stands. Such a tag stands for
     /// the post in a `Json<Post>`, but not for its author.
-    pub(in crate::functions) fn unclaimed_entities(&self, of_type: &TypeEntities) -> Vec<&'static str> {
+    pub(in crate::functions) fn unpromised_entities(&self, of_type: &TypeEntities) -> Vec<&'static str> {
         match self.only() {
             Some(Only::RowsAndTags) => of_type.hidden_inside().collect(),
             Some(Only::Rows) | None => of_type.hidden.clone(),
@@ -88,10 +88,10 @@ impl CallSite {
     /// Applies `only` to the tags that the closure in `hook` returns.
     #[cold]
     pub(crate) fn narrowed(&self, hook: ValueHook, of_type: &TypeEntities) -> ValueHook {
-        let unclaimed = self.unclaimed_entities(of_type);
+        let unpromised = self.unpromised_entities(of_type);
         ValueHook::Closure(Arc::new(move |value, overrides| {
             *overrides = hook.call(value);
-            overrides.narrow(&unclaimed);
+            overrides.narrow(&unpromised);
         }))
     }
 

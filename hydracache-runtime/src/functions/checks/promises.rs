@@ -12,7 +12,7 @@ use crate::problem::{Finding, finding};
 pub(super) fn suspects() -> impl Iterator<Item = Suspect> {
     let narrowed = submitted::functions().iter().filter(|site| site.only().is_some() && needs_its_tags(site));
     narrowed.flat_map(|&site| {
-        let tags = site.claimed_tags().into_iter().filter(is_unwritten);
+        let tags = site.promised_tags().into_iter().filter(is_unwritten);
         tags.map(move |tag| Suspect { site, tag: tag.written, finding: unwritten(site, tag) })
     })
 }
@@ -20,8 +20,8 @@ pub(super) fn suspects() -> impl Iterator<Item = Suspect> {
 /// Whether annotated writes may change the rows of the function, and have no other way to invalidate it.
 fn needs_its_tags(site: &CallSite) -> bool {
     let mut names = site.type_entities().outer.clone();
-    let claimed: Vec<_> = site.claimed_tags().iter().map(|tag| tag.written.into()).collect();
-    names.extend(entities::declared_by(&claimed).map(|entity| entity.name));
+    let promised: Vec<_> = site.promised_tags().iter().map(|tag| tag.written.into()).collect();
+    names.extend(entities::declared_by(&promised).map(|entity| entity.name));
     let has_written_rows = names.iter().any(|name| is_written(name));
     // Without an entity, any write may concern the function.
     (names.is_empty() || has_written_rows) && !writes().any(|write| write.may_target(site))
@@ -53,7 +53,7 @@ fn is_met_by(tag: DeclaredTag, template: &str) -> bool {
 
 fn unwritten(site: &CallSite, DeclaredTag { written, .. }: DeclaredTag) -> Finding {
     finding!(
-        "{site} claims that a new row invalidates `{written}`, but no annotated write has that tag",
+        "{site} promises that a new row invalidates `{written}`, but no annotated write has that tag",
         fix = "add it to each write that can bring a row into the value, or remove `only`. If code without \
                attributes invalidates it, add `.expect_tag(\"{written}\")` to the runtime builder"
     )

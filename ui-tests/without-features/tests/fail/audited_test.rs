@@ -1,0 +1,7 @@
+#[hydracache::test(audit)]
+async fn audited() {}
+
+#[hydracache::test(audit = false)]
+async fn counts_loads() {}
+
+fn main() {}
