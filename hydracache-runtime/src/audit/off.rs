@@ -35,7 +35,7 @@ pub(crate) mod caches {
             fix = "enable the `audit` feature of `hydracache`, for tests under `[dev-dependencies]`"
         );
         assert!(matches!(audit.mode, Mode::OneIn(_)), "{finding}");
-        report!(engine.problems(), ProblemKind::IgnoredSetting, "audit", finding = &finding);
+        report!(engine.reporter().problems(), ProblemKind::IgnoredSetting, "audit", finding = &finding);
         if has_no_log() {
             // `eprintln!` would panic on a closed pipe.
             PRINTED.call_once(|| _ = writeln!(stderr(), "hydracache: {finding}"));
@@ -84,7 +84,7 @@ impl OpenWrite {
 }
 
 pub(crate) fn open_intent(engine: &Arc<Engine>, key: StoreKey) -> Intent {
-    engine.open_intent(key, None)
+    engine.writer().open_intent(key, None)
 }
 
 #[inline]
