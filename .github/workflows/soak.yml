@@ -37,7 +37,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [features, quick, packages, platforms, editor, engine, models, simulator, cluster, tiers, databases, drivers, check, upgrade, speed, benchmarks]
+        part: [features, core, quick, packages, platforms, editor, engine, models, simulator, cluster, tiers, databases, drivers, check, upgrade, speed, benchmarks]
     name: ${{ matrix.part }}
     runs-on: ubuntu-24.04
     container:

@@ -69,7 +69,7 @@ fn run_job(part: &Part, job: &Job, seed: u64, servers: &mut Option<Servers>) -> 
     }
     let passed = runner::run_tests(command)?.passed;
     ensure!(
-        passed > 0 || !matches!(job.run, Run::Tests(_) | Run::WithoutServers),
+        passed > 0 || !matches!(job.run, Run::Tests(_) | Run::Alone(..) | Run::WithoutServers),
         "no test ran, so nothing was tested"
     );
     Ok(())
@@ -113,7 +113,7 @@ mod tests {
                     crate::cli::CommandLine::try_parse_from([&["xtask"], words].concat()).unwrap();
                 }
                 Run::Script(words) => assert!(workspace::root().join(words[0]).is_file(), "{words:?}"),
-                Run::Tests(_) | Run::WithoutServers => {}
+                Run::Tests(_) | Run::Alone(..) | Run::WithoutServers => {}
             }
         }
     }

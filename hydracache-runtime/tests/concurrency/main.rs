@@ -12,8 +12,10 @@ mod drops;
 mod first_poll;
 mod hot_caches;
 mod interleavings;
+#[cfg(feature = "sharing")]
 mod leases;
 mod single_flight;
 #[cfg(feature = "slow-tests")]
 mod staleness;
+#[cfg(feature = "sharing")]
 mod tier_waits;

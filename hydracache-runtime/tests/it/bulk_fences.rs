@@ -11,7 +11,7 @@ use tokio::sync::Barrier;
 
 use crate::manual_bulk_source::{ManualBulkSource, rows};
 use crate::refresh_scene::{ManualSource, settle};
-use crate::support::{cache, plain};
+use crate::support::{EVICTIONS, cache, plain};
 
 over_all_stores! {
     soak:
@@ -136,7 +136,7 @@ async fn a_detached_bulk_load_does_not_store_invalidated_rows(eviction: Eviction
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn bulk_calls_with_overlapping_keys_do_not_block_each_other() {
     const ALL: [&str; 6] = ["a", "b", "c", "d", "e", "f"];
-    for eviction in [Eviction::Clock, Eviction::S3Fifo, Eviction::TinyLfu] {
+    for eviction in EVICTIONS {
         let cache = cache(eviction);
         let barrier = Arc::new(Barrier::new(8));
         let tasks = (0..8_usize).map(|number| {

@@ -225,6 +225,7 @@ proptest! {
         run(Eviction::Clock, &steps);
     }
 
+    #[cfg(feature = "eviction")]
     #[test]
     fn random_loads_match_the_model_over_tiny_lfu(steps in prop::collection::vec(step(), 1..60)) {
         run(Eviction::TinyLfu, &steps);

@@ -3,11 +3,11 @@
 use std::sync::{Arc, mpsc};
 use std::thread;
 
-use hydracache_runtime::{Displaced, Entry, Eviction, HydraCache, KeyRef, Store, StoreKey, TypedCache};
+use hydracache_runtime::{Displaced, Entry, HydraCache, KeyRef, Store, StoreKey, TypedCache};
 use serde::{Serialize, Serializer};
 
 use crate::custom_store::MapStore;
-use crate::support::{cache, plain, ready, seconds};
+use crate::support::{EVICTIONS, cache, plain, ready, seconds};
 
 /// When it is dropped, it removes its key from the cache. That takes the lock of the key.
 #[derive(Debug)]
@@ -103,7 +103,7 @@ fn a_value_evicted_while_an_intent_removes_it_may_call_the_cache() {
 }
 
 fn over_both(scenario: fn(&Callers)) {
-    for eviction in [Eviction::Clock, Eviction::S3Fifo, Eviction::TinyLfu] {
+    for eviction in EVICTIONS {
         assert_completes(cache(eviction), scenario);
     }
 }

@@ -12,7 +12,7 @@ use hydracache_runtime::{CacheResult, ErrorKind, Eviction, HydraCache, RefreshOp
 
 use crate::refresh_scene::{NANO, Scene, just_before, settle, with_ttl};
 use crate::stats::assert_counted;
-use crate::support::{assert_says, plain, ready, seconds};
+use crate::support::{EVICTIONS, assert_says, plain, ready, seconds};
 
 over_all_stores! {
     soak:
@@ -193,7 +193,7 @@ async fn endless(cache: HydraCache, timeout: Duration) -> CacheResult<u32> {
 #[test]
 fn a_load_timeout_works_in_a_runtime_without_a_time_driver() {
     let runtime = tokio::runtime::Builder::new_current_thread().build().unwrap();
-    for eviction in [Eviction::Clock, Eviction::S3Fifo, Eviction::TinyLfu] {
+    for eviction in EVICTIONS {
         let cache = crate::support::cache(eviction);
         let error = runtime.block_on(endless(cache.clone(), Duration::from_millis(20))).unwrap_err();
         assert_eq!(error.kind(), ErrorKind::LoadTimeout, "{error}");

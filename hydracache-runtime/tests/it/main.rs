@@ -5,6 +5,7 @@
 
 #[macro_use]
 mod support;
+#[cfg(feature = "sharing")]
 #[macro_use]
 mod bus_support;
 
@@ -12,27 +13,45 @@ mod bulk;
 mod bulk_cycles;
 mod bulk_fences;
 mod bulk_flights;
+#[cfg(feature = "sharing")]
 mod bus;
+#[cfg(feature = "sharing")]
 mod bus_and_drops;
+#[cfg(feature = "sharing")]
 mod bus_bursts;
+#[cfg(feature = "sharing")]
 mod bus_calls_that_never_return;
+#[cfg(feature = "sharing")]
 mod bus_faults;
+#[cfg(feature = "sharing")]
 mod bus_publishing;
+#[cfg(feature = "sharing")]
 mod bus_random;
+#[cfg(feature = "sharing")]
 mod bus_receiving;
+#[cfg(feature = "sharing")]
 mod bus_shutdown;
+#[cfg(feature = "sharing")]
 mod bus_stalls;
+#[cfg(feature = "sharing")]
 mod bus_with_a_runtime;
+#[cfg(feature = "sharing")]
 mod bus_with_a_stopped_clock;
+#[cfg(feature = "sharing")]
 mod bus_with_wrong_data;
 mod byte_bounds;
+#[cfg(feature = "sharing")]
 mod bytes;
+#[cfg(feature = "sharing")]
 mod catch_up;
-#[cfg(feature = "test-util")]
+#[cfg(feature = "sharing")]
 mod changed_types;
+#[cfg(feature = "sharing")]
 mod cluster;
 mod coarse_clocks;
+#[cfg(feature = "sharing")]
 mod codecs;
+#[cfg(feature = "sharing")]
 mod custom_bus;
 mod custom_store;
 mod default_store;
@@ -52,14 +71,18 @@ mod eviction;
 mod fill;
 mod function_versions;
 mod functions;
+#[cfg(feature = "sharing")]
 mod hand_written_visitors;
 mod hedging;
 mod history;
 mod history_of_loads;
+#[cfg(feature = "sharing")]
 mod hooked_bus;
+#[cfg(feature = "sharing")]
 mod hostile_bytes;
 mod idle;
 mod intents_and_drops;
+#[cfg(feature = "sharing")]
 mod invalid_bytes;
 mod invalid_refresh_options;
 mod invalid_settings;
@@ -84,6 +107,7 @@ mod registry;
 mod rejected_values;
 mod requests;
 mod runtime;
+#[cfg(feature = "sharing")]
 mod second_tier;
 mod slow_loads;
 mod soft_timeouts;

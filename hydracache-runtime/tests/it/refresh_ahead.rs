@@ -9,7 +9,7 @@ use hydracache_runtime::{Eviction, RefreshOptions};
 
 use crate::refresh_scene::{NANO, Scene, just_before, settle, with_ttl};
 use crate::stats::assert_counted;
-use crate::support::{plain, ready, seconds};
+use crate::support::{EVICTIONS, plain, ready, seconds};
 
 over_all_stores! {
     soak:
@@ -261,7 +261,7 @@ async fn a_value_without_a_ttl_is_not_refreshed(eviction: Eviction) {
 
 #[test]
 fn without_an_async_runtime_there_is_no_refresh_ahead() {
-    for eviction in [Eviction::Clock, Eviction::S3Fifo, Eviction::TinyLfu] {
+    for eviction in EVICTIONS {
         let scene = ready(Scene::new(eviction));
         scene.clock.advance(seconds(8));
         assert_eq!(ready(scene.ask(ahead())).unwrap(), 1);

@@ -8,7 +8,7 @@ use hydracache_runtime::{CacheResult, ErrorKind, Eviction};
 use crate::refresh_scene::{ENDINGS, Scene, revalidating, stale_on_error};
 use crate::support::{ready, seconds};
 
-const EVICTIONS: [Eviction; 3] = [Eviction::Clock, Eviction::S3Fifo, Eviction::TinyLfu];
+use crate::support::EVICTIONS;
 
 /// Polls a call, answers its load, and polls it again.
 fn loads(call: impl Future<Output = CacheResult<u32>>, answer: impl FnOnce()) -> CacheResult<u32> {

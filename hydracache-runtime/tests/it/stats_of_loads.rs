@@ -8,7 +8,7 @@ use hydracache_runtime::{ErrorKind, Eviction, HydraCache};
 use tokio::sync::oneshot;
 
 use crate::stats::assert_counted;
-use crate::support::{cache, in_cycle, plain, tagged};
+use crate::support::{EVICTIONS, cache, in_cycle, plain, tagged};
 
 over_all_stores! {
     soak:
@@ -120,7 +120,7 @@ async fn a_load_cycle_is_counted(eviction: Eviction) {
 /// Without a tokio runtime the load cannot continue in the background.
 #[test]
 fn a_load_cancelled_outside_a_runtime_is_counted_as_cancelled() {
-    for eviction in [Eviction::Clock, Eviction::S3Fifo, Eviction::TinyLfu] {
+    for eviction in EVICTIONS {
         let cache = cache(eviction);
         let load = cache.get_or_insert_with("k", plain(), std::future::pending::<u8>);
         assert!(load.now_or_never().is_none());

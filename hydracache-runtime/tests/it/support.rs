@@ -8,6 +8,12 @@ use hydracache_runtime::{
     CacheEvent, CacheEventKind, CacheEvents, CacheOptions, Error, ErrorKind, Eviction, HydraCache,
 };
 
+/// The built-in stores of this build.
+pub(crate) const EVICTIONS: [Eviction; if cfg!(feature = "eviction") { 3 } else { 1 }] = cfg_select! {
+    feature = "eviction" => [Eviction::Clock, Eviction::S3Fifo, Eviction::TinyLfu],
+    _ => [Eviction::Clock],
+};
+
 /// Generates tests from each function, one for each built-in store.
 ///
 /// With `soak:`, the test command runs only the default store. That is for tests whose result should not
@@ -15,6 +21,7 @@ use hydracache_runtime::{
 macro_rules! over_all_stores {
     (soak: $($test:ident,)*) => {
         over_all_stores!(clock Clock $($test)*);
+        #[cfg(feature = "eviction")]
         mod other_stores {
             use super::{$($test),*};
             over_all_stores!(s3_fifo S3Fifo $(#[ignore = "only in the soak"] $test)*);
@@ -23,7 +30,9 @@ macro_rules! over_all_stores {
     };
     ($($test:ident,)*) => {
         over_all_stores!(clock Clock $($test)*);
+        #[cfg(feature = "eviction")]
         over_all_stores!(s3_fifo S3Fifo $($test)*);
+        #[cfg(feature = "eviction")]
         over_all_stores!(tiny_lfu TinyLfu $($test)*);
     };
     ($module:ident $eviction:ident $($(#[$attribute:meta])* $test:ident)*) => {

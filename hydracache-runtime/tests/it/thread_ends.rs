@@ -2,9 +2,9 @@
 
 use std::cell::RefCell;
 
-use hydracache_runtime::{Eviction, HydraCache};
+use hydracache_runtime::{HydraCache};
 
-use crate::support::{plain, ready};
+use crate::support::{EVICTIONS, plain, ready};
 
 /// Uses its cache when it is dropped.
 struct LastUse(HydraCache);
@@ -29,7 +29,7 @@ thread_local! {
 /// A panic in such a destructor would abort the whole process.
 #[test]
 fn a_cache_works_in_the_destructor_of_a_thread_local() {
-    for eviction in [Eviction::Clock, Eviction::S3Fifo, Eviction::TinyLfu] {
+    for eviction in EVICTIONS {
         // Destructors run in the reverse order of first use. So those of the cache run before or after ours.
         for uses_cache_first in [true, false] {
             let cache = HydraCache::local().eviction(eviction).max_capacity(100).build();

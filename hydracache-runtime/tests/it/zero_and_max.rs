@@ -83,7 +83,9 @@ fn a_cache_with_a_zero_stores_nothing_and_says_so_once() {
     let local = HydraCache::local;
     for (builder, cause) in [
         (local().max_capacity(0), "its size"),
+        #[cfg(feature = "eviction")]
         (local().max_capacity(0).eviction(Eviction::S3Fifo), "its size"),
+        #[cfg(feature = "eviction")]
         (local().max_bytes(0).eviction(Eviction::TinyLfu), "its size"),
         (local().max_bytes(0).max_entry_bytes(100), "its size"),
         (local().max_bytes(10_000).max_entry_bytes(0), "its size"),

@@ -6,6 +6,7 @@
 pub(crate) mod caller;
 pub(crate) mod joiner;
 pub(crate) mod kept;
+#[cfg(feature = "sharing")]
 pub(crate) mod lease;
 pub(crate) mod stress;
 #[cfg(feature = "test-util")]
@@ -20,8 +21,11 @@ pub(crate) use test_tools::source;
 #[allow(unused_imports, reason = "each test binary uses some of the items")]
 pub(crate) use test_tools::wait::within;
 
-/// The built-in stores. All guarantees hold for both.
-pub(crate) const EVICTIONS: [Eviction; 3] = [Eviction::Clock, Eviction::S3Fifo, Eviction::TinyLfu];
+/// The built-in stores of this build.
+pub(crate) const EVICTIONS: [Eviction; if cfg!(feature = "eviction") { 3 } else { 1 }] = cfg_select! {
+    feature = "eviction" => [Eviction::Clock, Eviction::S3Fifo, Eviction::TinyLfu],
+    _ => [Eviction::Clock],
+};
 
 /// A cache that is large enough for every scenario.
 pub(crate) fn roomy(eviction: Eviction) -> HydraCache {

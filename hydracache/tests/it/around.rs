@@ -4,14 +4,13 @@
 use std::sync::Arc;
 
 use hydracache::registry::Registry;
-use hydracache::store::Eviction;
 use hydracache::{CacheOptions, ErrorKind, HydraCache, Runtime, cached};
 
-use crate::support::{isolated, isolated_sync};
+use crate::support::{EVICTIONS, isolated, isolated_sync};
 
 #[test]
 fn the_maximum_capacity_is_accepted() {
-    for eviction in [Eviction::Clock, Eviction::S3Fifo, Eviction::TinyLfu] {
+    for eviction in EVICTIONS {
         let entries = HydraCache::local().eviction(eviction).max_capacity(u64::MAX).build();
         let bytes = HydraCache::local().eviction(eviction).max_bytes(u64::MAX).build();
         for cache in [entries, bytes] {

@@ -7,6 +7,7 @@ mod adoption;
 mod adoption_shapes;
 mod around;
 mod at_commit;
+#[cfg(feature = "audit")]
 mod audit;
 mod batching;
 mod block_receiver;
@@ -45,12 +46,14 @@ mod key_separators;
 mod key_types;
 mod lag;
 mod lists_in_tags;
+#[cfg(feature = "sharing")]
 mod loaders;
 mod long_keys;
 mod lookups_by_name;
 mod many_keys;
 mod many_rows;
 mod methods;
+#[cfg(feature = "sharing")]
 mod moved_types;
 mod moving_over;
 mod name_collisions;
@@ -61,11 +64,13 @@ mod one_write;
 mod overtaken;
 mod plain_values;
 mod put_during_a_load;
+#[cfg(feature = "sharing")]
 mod read_back;
 #[cfg(feature = "tower")]
 mod read_your_writes;
 mod recorded_keys;
 mod reference;
+#[cfg(feature = "sharing")]
 mod reference_cluster;
 mod reference_events;
 mod refresh_queue;
@@ -91,12 +96,14 @@ mod tags_in_caches;
 mod task_locals;
 mod thin_path;
 mod threads;
+#[cfg(feature = "sharing")]
 mod tier_only;
 #[cfg(feature = "tower")]
 mod tier_service;
 mod unconfirmed;
 mod unnamed_types;
 mod unrelated_writes;
+#[cfg(feature = "sharing")]
 mod unshared_values;
 mod weighed_errors;
 mod without_result;

@@ -2,9 +2,8 @@
 
 use hydracache::CacheOptions;
 use hydracache::prelude::*;
-use hydracache::store::Eviction;
 
-use crate::support::{isolated_sync, runtime_over};
+use crate::support::{EVICTIONS, isolated_sync, runtime_over};
 
 #[cached(name = "numbers.plain", key = "row:{id}")]
 fn plain(id: u64) -> u64 {
@@ -13,7 +12,7 @@ fn plain(id: u64) -> u64 {
 
 #[test]
 fn a_number_and_its_text_are_one_key_in_each_store() {
-    for eviction in [Eviction::Clock, Eviction::S3Fifo, Eviction::TinyLfu] {
+    for eviction in EVICTIONS {
         let cache = HydraCache::local().eviction(eviction).build();
         runtime_over(cache.clone()).sync_scope(|| {
             for id in [0, 7, 10, 10_u64.pow(19), u64::MAX] {

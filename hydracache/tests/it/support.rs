@@ -5,9 +5,16 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 use std::task::Waker;
 
+use hydracache::store::Eviction;
 use hydracache::testing::TokioClock;
 use hydracache::{HydraCache, LocalBuilder, Runtime};
 use tokio::sync::Semaphore;
+
+/// The built-in stores of this build.
+pub(crate) const EVICTIONS: [Eviction; if cfg!(feature = "eviction") { 3 } else { 1 }] = cfg_select! {
+    feature = "eviction" => [Eviction::Clock, Eviction::S3Fifo, Eviction::TinyLfu],
+    _ => [Eviction::Clock],
+};
 
 /// Runs a test in a runtime with a default cache and a second one named `side`.
 pub(crate) async fn isolated<F: Future>(test: F) -> F::Output {

@@ -5,12 +5,12 @@ use std::sync::{Arc, Mutex, RwLock};
 use std::time::Duration;
 
 use futures_util::FutureExt as _;
-use hydracache::store::Eviction;
 use hydracache::testing::InMemoryTier;
 use hydracache::{CacheOptions, HydraCache, cached};
 use serde::{Deserialize, Serialize, Serializer};
 
 use super::{cache, entries, runtime};
+use crate::EVICTIONS;
 
 const MB: usize = 1_000_000;
 
@@ -37,7 +37,7 @@ fn count_of(value: impl Serialize + Clone + Send + Sync + 'static) -> u64 {
 
 #[test]
 fn large_values_take_about_a_gigabyte_and_small_ones_all_entries() {
-    for eviction in [Eviction::Clock, Eviction::S3Fifo, Eviction::TinyLfu] {
+    for eviction in EVICTIONS {
         for (bytes, calls, kept) in [(MB, 2_000, 850..=1_000), (100, 12_000, 9_500..=10_000)] {
             runtime(HydraCache::local().eviction(eviction)).sync_scope(|| {
                 let text = text(bytes);
@@ -63,7 +63,7 @@ fn no_value_is_too_large() {
     fn model() -> u8 {
         1
     }
-    for eviction in [Eviction::Clock, Eviction::S3Fifo, Eviction::TinyLfu] {
+    for eviction in EVICTIONS {
         runtime(HydraCache::local().eviction(eviction)).sync_scope(|| {
             assert_eq!((model(), model::peek(), weight_in(&cache())), (1, Some(1), 1_000), "{eviction:?}");
         });

@@ -15,7 +15,14 @@ mod own_size;
 mod recursion;
 mod room;
 
+use hydracache::store::Eviction;
 use hydracache::{HydraCache, LocalBuilder, Runtime};
+
+/// The built-in stores of this build.
+const EVICTIONS: [Eviction; if cfg!(feature = "eviction") { 3 } else { 1 }] = cfg_select! {
+    feature = "eviction" => [Eviction::Clock, Eviction::S3Fifo, Eviction::TinyLfu],
+    _ => [Eviction::Clock],
+};
 
 fn runtime(cache: LocalBuilder) -> Runtime {
     Runtime::builder().cache(cache).build().unwrap()

@@ -4,10 +4,10 @@ use std::collections::HashMap;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering::SeqCst};
 
 use hydracache::settings::HydraCacheConfig;
-use hydracache::store::Eviction;
 use hydracache::{CacheOptions, HydraCache, Runtime, cached, cached_impl};
 
 use super::{cache, entries, runtime};
+use crate::EVICTIONS;
 
 #[cached(name = "plain")]
 fn plain(id: u64) -> u64 {
@@ -56,7 +56,7 @@ fn neighbours_displace_nothing_in_any_cache() {
         text.len()
     }
     let in_entries = |eviction| HydraCache::local().max_capacity(32).eviction(eviction);
-    let caches = [Eviction::Clock, Eviction::S3Fifo, Eviction::TinyLfu].map(in_entries);
+    let caches = EVICTIONS.map(in_entries);
     for cache in caches.into_iter().chain([HydraCache::local().max_bytes(10_000)]) {
         runtime(cache).sync_scope(|| {
             for n in 0..600 {

@@ -5,10 +5,10 @@ use std::sync::atomic::{AtomicU64, Ordering::SeqCst};
 use std::sync::{Arc, Mutex};
 
 use futures_util::FutureExt as _;
-use hydracache::store::Eviction;
 use hydracache::{HydraCache, Runtime, cached};
 
 use super::{cache, entries, runtime};
+use crate::EVICTIONS;
 
 fn small() -> Runtime {
     runtime(HydraCache::local().max_capacity(8))
@@ -26,7 +26,7 @@ fn walk(grid: &Grid, x: u32, y: u32) -> u64 {
 
 #[test]
 fn each_state_is_loaded_once_and_then_the_capacity_holds() {
-    for eviction in [Eviction::Clock, Eviction::S3Fifo, Eviction::TinyLfu] {
+    for eviction in EVICTIONS {
         runtime(HydraCache::local().eviction(eviction).max_capacity(32)).sync_scope(|| {
             assert_eq!(walk(&Grid::default(), 5, 99), 104);
             let readable = (0..600).filter(|n| walk::peek(n / 100, n % 100).is_some()).count();

@@ -5,11 +5,12 @@ use std::sync::mpsc::{Sender, channel};
 use std::thread::ThreadId;
 use std::time::Duration;
 
-use hydracache::store::{Displaced, Entry, Eviction, KeyRef, Store, StoreKey};
+use hydracache::store::{Displaced, Entry, KeyRef, Store, StoreKey};
 use hydracache::testing::ManualClock;
 use hydracache::{HydraCache, cached};
 
 use super::{cache, entries, runtime};
+use crate::EVICTIONS;
 
 const MIB: u32 = 1 << 20;
 
@@ -53,7 +54,7 @@ fn document(_id: u32, bytes: u32) -> u32 {
 
 #[test]
 fn large_values_fill_nine_tenths_of_a_cache_without_an_eviction() {
-    for eviction in [Eviction::Clock, Eviction::S3Fifo, Eviction::TinyLfu] {
+    for eviction in EVICTIONS {
         for (count, bytes) in [(92, 5 * MIB), (10, 10 * MIB), (3, 128 * MIB)] {
             runtime(HydraCache::local().eviction(eviction).max_bytes(512 << 20)).sync_scope(|| {
                 (0..3 * count).for_each(|call| _ = document(call % count, bytes));

@@ -38,7 +38,7 @@ pub(crate) struct Inspector<'a> {
     pub(in crate::engine) engine: &'a Engine,
 }
 
-impl<'a> Inspector<'a> {
+impl Inspector<'_> {
     /// Calls `each` for every entry. O(entries).
     pub(crate) fn visit(self, mut each: impl FnMut(KeyRef<'_>, &Arc<Entry>, EntryState)) {
         let now = self.engine.now();

@@ -127,7 +127,7 @@ impl<'a> Delayer<'a> {
     fn send(self, all: &[CacheInvalidation]) {
         // A store of the user that panics must not stop the sweeper.
         let _ = catch_unwind(AssertUnwindSafe(|| {
-            self.engine.writer().invalidate_all(all, Initiator::Sweep).fire()
+            self.engine.writer().invalidate_all(all, Initiator::Sweep).fire();
         }));
     }
 

@@ -408,6 +408,7 @@ mod tests {
         }
     }
 
+    #[cfg(feature = "eviction")]
     #[tokio::test]
     async fn the_simulation_has_the_policy_of_its_cache() {
         let mut ratios = Vec::new();
