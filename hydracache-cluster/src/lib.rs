@@ -58,6 +58,8 @@ pub use error::{Error, ErrorKind};
 #[cfg(feature = "planted-bugs")]
 #[doc(hidden)]
 pub use fault_injection::{Planted, PlantedBug, plant, planted};
+// The dependency only enables a feature.
+use hydracache as _;
 #[cfg(feature = "nats")]
 #[doc(inline)]
 pub use hydracache_cluster_clients::NatsBus;

@@ -176,6 +176,7 @@ fn a_hit_over_the_clock_allocates_nothing() {
     });
 }
 
+#[cfg(feature = "eviction")]
 #[test]
 fn a_hit_over_tiny_lfu_allocates_nothing() {
     each(Eviction::TinyLfu, &[10, 100, 500], |counted, what| {

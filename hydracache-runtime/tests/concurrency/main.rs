@@ -3,6 +3,10 @@
 //! The long races need the feature `slow-tests`.
 
 #![allow(clippy::unwrap_used, reason = "a test that unwraps what is not there has failed")]
+#![cfg_attr(
+    not(all(feature = "audit", feature = "eviction")),
+    allow(dead_code, unused_imports, reason = "only the tests of those features use some helpers")
+)]
 
 #[path = "../support/mod.rs"]
 mod support;

@@ -8,6 +8,7 @@ over_all_stores! {
     the_weight_includes_the_value_the_key_and_the_tags,
     an_explicit_weight_replaces_the_encoded_size,
     the_limit_is_not_exceeded_and_evictions_are_counted,
+    #[cfg(feature = "sharing")]
     the_weight_of_encoded_bytes_is_their_length,
     a_replaced_entry_has_no_weight,
     an_entry_can_use_most_of_a_small_cache,
@@ -56,6 +57,7 @@ async fn the_limit_is_not_exceeded_and_evictions_are_counted(eviction: Eviction)
     assert_eq!(diagnostics.stats.evictions + diagnostics.estimated_entries, 1_000);
 }
 
+#[cfg(feature = "sharing")]
 async fn the_weight_of_encoded_bytes_is_their_length(eviction: Eviction) {
     let cache = in_bytes(eviction, 1_000_000);
     cache.put("source", vec![0_u8; 30_000], plain()).await.unwrap();

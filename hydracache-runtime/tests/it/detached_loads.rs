@@ -3,6 +3,7 @@
 use std::pin::pin;
 
 use futures_util::{FutureExt, poll};
+#[cfg(feature = "sharing")]
 use hydracache_runtime::db_support::queue;
 use hydracache_runtime::testing::ManualClock;
 use hydracache_runtime::{ErrorKind, Eviction, HydraCache, RefreshOptions};
@@ -20,7 +21,9 @@ over_all_stores! {
     a_waiter_loads_when_a_load_without_a_caller_ends,
     a_bulk_load_without_a_caller_ends_too,
     a_background_refresh_that_hangs_ends_too,
+    #[cfg(feature = "sharing")]
     a_load_that_still_queues_ends_with_its_last_caller,
+    #[cfg(feature = "sharing")]
     a_bulk_load_that_still_queues_ends_with_its_last_caller,
 }
 
@@ -130,6 +133,7 @@ async fn a_background_refresh_that_hangs_ends_too(eviction: Eviction) {
     assert_eq!((scene.source.runs(), scene.source.dropped()), (1, 1));
 }
 
+#[cfg(feature = "sharing")]
 async fn a_load_that_still_queues_ends_with_its_last_caller(eviction: Eviction) {
     let ((cache, _clock), source) = (timed(eviction), ManualSource::default());
     let call = || cache.get_or_load("k", plain().adopt(), || queue(source.load(), || true));
@@ -146,6 +150,7 @@ async fn a_load_that_still_queues_ends_with_its_last_caller(eviction: Eviction) 
     assert_eq!((cache.stats().cancelled, cache.diagnostics().await.detached_loads), (2, 0));
 }
 
+#[cfg(feature = "sharing")]
 async fn a_bulk_load_that_still_queues_ends_with_its_last_caller(eviction: Eviction) {
     let ((cache, _clock), source) = (timed(eviction), ManualSource::default());
     let load = |keys: Vec<&'static str>| {

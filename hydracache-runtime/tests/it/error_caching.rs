@@ -17,6 +17,7 @@ over_all_stores! {
     calls_return_the_cached_error_without_a_load_until_it_expires,
     the_cached_error_is_the_loaders_own_error,
     a_call_without_error_caching_also_returns_a_cached_error,
+    #[cfg(feature = "sharing")]
     only_calls_that_load_see_a_cached_error,
     every_kind_of_invalidation_removes_a_cached_error,
     expiring_the_key_removes_a_cached_error,
@@ -83,6 +84,7 @@ async fn a_call_without_error_caching_also_returns_a_cached_error(eviction: Evic
     assert_eq!(scene.source.runs(), 1);
 }
 
+#[cfg(feature = "sharing")]
 async fn only_calls_that_load_see_a_cached_error(eviction: Eviction) {
     let scene = Scene::empty(eviction);
     scene.fail().await;

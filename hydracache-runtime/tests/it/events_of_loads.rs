@@ -18,6 +18,7 @@ use crate::support::{cache, kinds, plain, read_all, ready, seconds, tagged};
 over_all_stores! {
     soak:
     access_events_are_disabled_by_default,
+    #[cfg(feature = "sharing")]
     a_read_has_a_hit_or_a_miss_event,
     peeking_has_no_event,
     each_step_of_a_load_has_an_event,
@@ -53,6 +54,7 @@ async fn access_events_are_disabled_by_default(eviction: Eviction) {
     assert_eq!(kinds(&mut events), [], "the last setting applies");
 }
 
+#[cfg(feature = "sharing")]
 async fn a_read_has_a_hit_or_a_miss_event(eviction: Eviction) {
     let (cache, mut events) = open(eviction);
     let view = cache.typed::<u8>("v");

@@ -12,7 +12,9 @@ use crate::support::{WRAPPED, cache, kinds, only, plain, read_all, seconds, soon
 over_all_stores! {
     soak:
     a_put_has_an_event_with_its_key_and_tags,
+    #[cfg(feature = "sharing")]
     each_kind_of_put_has_one_event,
+    #[cfg(feature = "sharing")]
     rejected_writes_have_no_event,
     removing_an_entry_has_an_event_with_its_tags,
     removing_an_absent_key_has_no_event,
@@ -46,6 +48,7 @@ async fn a_put_has_an_event_with_its_key_and_tags(eviction: Eviction) {
     assert!(events.try_recv().unwrap().is_none());
 }
 
+#[cfg(feature = "sharing")]
 async fn each_kind_of_put_has_one_event(eviction: Eviction) {
     let cache = cache(eviction);
     let view = cache.typed::<u8>("v");
@@ -69,6 +72,7 @@ async fn each_kind_of_put_has_one_event(eviction: Eviction) {
     assert_eq!(cache.stats().events_published, 7);
 }
 
+#[cfg(feature = "sharing")]
 async fn rejected_writes_have_no_event(eviction: Eviction) {
     let cache = cache(eviction);
     cache.put("k", 1_u8, plain()).await.unwrap();

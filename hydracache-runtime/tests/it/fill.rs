@@ -12,6 +12,7 @@ over_all_stores! {
     a_rejected_fill_keeps_the_existing_value,
     a_fill_with_an_older_token_does_not_replace_a_newer_one,
     a_fill_is_rejected_while_the_key_is_loading,
+    #[cfg(feature = "sharing")]
     bytes_can_be_filled_like_values,
 }
 
@@ -91,6 +92,7 @@ async fn a_fill_is_rejected_while_the_key_is_loading(eviction: Eviction) {
     assert_eq!(cache.get::<u8>("k").await.unwrap(), Some(2));
 }
 
+#[cfg(feature = "sharing")]
 async fn bytes_can_be_filled_like_values(eviction: Eviction) {
     let cache = cache(eviction);
     cache.put("source", "Ada".to_owned(), plain()).await.unwrap();

@@ -3,21 +3,24 @@
 use std::future::ready;
 use std::sync::Arc;
 
+#[cfg(feature = "sharing")]
+use hydracache_runtime::CacheInvalidationBus;
 use hydracache_runtime::codegen::{self, ErrorProbe, probes::*};
-use hydracache_runtime::{
-    CacheInvalidation, CacheInvalidationBus, CommitList, Eviction, HydraCache, Runtime,
-};
+use hydracache_runtime::{CacheInvalidation, CommitList, Eviction, HydraCache, Runtime};
 
+#[cfg(feature = "sharing")]
 use crate::bus_support::two;
 use crate::functions::{ODD, USERS, USERS_1, call, look};
 use crate::support::{cache, plain};
 
+#[cfg(feature = "sharing")]
 over_every_bus! {
     an_invalidation_reaches_the_entries_of_other_versions_in_other_caches,
 }
 
 over_all_stores! {
     soak:
+    #[cfg(feature = "sharing")]
     an_invalidation_reaches_the_entries_of_other_versions_in_the_same_cache,
     a_load_of_another_version_that_began_earlier_is_not_stored,
 }
@@ -44,6 +47,7 @@ fn runtime(cache: &HydraCache) -> Runtime {
 }
 
 /// Caches a value of both versions for the ids 7 and 8, and of other functions and keys.
+#[cfg(feature = "sharing")]
 async fn fill(cache: &HydraCache) {
     let error_cloner = ErrorProbe::<String>::new().error_cloner();
     let all = async {
@@ -73,6 +77,7 @@ fn assert_invalidated(cache: &HydraCache, name: &str) {
     }
 }
 
+#[cfg(feature = "sharing")]
 async fn an_invalidation_reaches_the_entries_of_other_versions_in_other_caches(
     bus: Arc<impl CacheInvalidationBus>,
 ) {
@@ -85,6 +90,7 @@ async fn an_invalidation_reaches_the_entries_of_other_versions_in_other_caches(
     }
 }
 
+#[cfg(feature = "sharing")]
 async fn an_invalidation_reaches_the_entries_of_other_versions_in_the_same_cache(eviction: Eviction) {
     let cache = cache(eviction);
     for (name, invalidate) in INVALIDATIONS {

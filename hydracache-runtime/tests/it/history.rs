@@ -127,6 +127,7 @@ impl Pair {
                     self.model.fill(value, life);
                 }
             }
+            #[cfg(feature = "sharing")]
             Step::Reencode(from, to, life) => {
                 let bytes = ready(self.cache.get_encoded(KEYS[from])).unwrap();
                 assert_eq!(bytes.is_some(), self.model.get(KEYS[from]).is_some());
@@ -135,6 +136,8 @@ impl Pair {
                     self.model.put(KEYS[to], value, life, false);
                 }
             }
+            #[cfg(not(feature = "sharing"))]
+            Step::Reencode(..) => {}
             _ => self.bulk_or_intent_step(step, value),
         }
     }

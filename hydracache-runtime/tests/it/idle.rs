@@ -11,6 +11,7 @@ use crate::support::{WRAPPED, assert_says, cache, plain, ready, seconds, timed};
 over_all_stores! {
     an_entry_that_is_not_read_expires,
     an_entry_that_is_read_stays,
+    #[cfg(feature = "sharing")]
     each_kind_of_read_resets_the_time_to_idle,
     peeking_does_not_reset_the_time_to_idle,
     serving_a_stale_value_resets_the_time_to_idle,
@@ -53,6 +54,7 @@ async fn an_entry_that_is_read_stays(eviction: Eviction) {
     assert_eq!(cache.get::<u8>("k").await.unwrap(), None);
 }
 
+#[cfg(feature = "sharing")]
 async fn each_kind_of_read_resets_the_time_to_idle(eviction: Eviction) {
     type Read = fn(&HydraCache) -> bool;
     let ways: [(&str, Read); 9] = [

@@ -4,7 +4,9 @@ use std::panic::catch_unwind;
 use std::sync::Arc;
 use std::time::Duration;
 
-use hydracache_runtime::{ErrorKind, Eviction, HydraCache, InMemoryInvalidationBus};
+#[cfg(feature = "sharing")]
+use hydracache_runtime::InMemoryInvalidationBus;
+use hydracache_runtime::{ErrorKind, Eviction, HydraCache};
 
 use crate::custom_store::MapStore;
 use crate::support::{WRAPPED, assert_says, cache, plain, seconds};
@@ -15,6 +17,7 @@ over_all_stores! {
     the_longest_valid_ttl_does_not_expire_early,
 }
 
+#[cfg(feature = "sharing")]
 #[test]
 fn each_invalid_setting_is_named_in_the_error() {
     let local = HydraCache::local;
@@ -51,6 +54,7 @@ fn build_panics_with_the_message_of_try_build() {
     assert_eq!(panic.downcast_ref::<String>(), Some(&expected));
 }
 
+#[cfg(feature = "sharing")]
 #[test]
 fn invalid_event_and_bus_settings_are_listed_too() {
     let bus = || Arc::new(InMemoryInvalidationBus::default());

@@ -13,6 +13,7 @@ over_all_stores! {
     jitter_shortens_the_ttl_by_at_most_the_given_percentage,
     without_jitter_all_entries_expire_together,
     entry_options_override_the_jitter_of_the_cache,
+    #[cfg(feature = "sharing")]
     jitter_applies_to_every_kind_of_write,
     jitter_does_not_add_a_ttl,
     jitter_above_fifty_percent_is_an_error_and_stores_nothing,
@@ -83,6 +84,7 @@ async fn entry_options_override_the_jitter_of_the_cache(eviction: Eviction) {
     assert_eq!(live(&cache).await, ENTRIES);
 }
 
+#[cfg(feature = "sharing")]
 async fn jitter_applies_to_every_kind_of_write(eviction: Eviction) {
     for way in ["load", "fill", "bytes", "default", "bulk"] {
         let clock = ManualClock::new();

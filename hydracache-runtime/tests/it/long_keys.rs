@@ -1,11 +1,13 @@
 //! Long keys, long tags, many tags and tags with escapes, in one process and between two.
 
+#[cfg(feature = "sharing")]
 use hydracache_runtime::testing::InMemoryTier;
 use hydracache_runtime::{
     CacheEventKind, CacheInvalidation, CacheKeyBuilder, CacheOptions, CommitList, HydraCache, MAX_TAG_BYTES,
     MAX_TAGS, Tag,
 };
 
+#[cfg(feature = "sharing")]
 use crate::bus_support::{framed, two};
 use crate::support::{only, plain, soon};
 
@@ -42,6 +44,7 @@ async fn a_stored_form_invalidates_its_key_but_cannot_read_or_write_it() {
     assert!(!cache.contains_key(key("a")).await && !cache.contains_key(&stored).await);
 }
 
+#[cfg(feature = "sharing")]
 #[tokio::test]
 async fn invalidations_of_long_keys_pass_a_bus() {
     let (a, mut b) = two(&framed(4_096));
@@ -62,6 +65,7 @@ async fn invalidations_of_long_keys_pass_a_bus() {
     }
 }
 
+#[cfg(feature = "sharing")]
 #[tokio::test]
 async fn escapes_make_no_difference_to_the_invalidation_of_a_tag() {
     let (a, mut b) = two(&framed(4_096));
@@ -76,6 +80,7 @@ async fn escapes_make_no_difference_to_the_invalidation_of_a_tag() {
 }
 
 /// Whether a new process finds a value in the tier, before and after another one has invalidated.
+#[cfg(feature = "sharing")]
 async fn in_tier(key: &str, options: CacheOptions, what: CacheInvalidation) -> [bool; 2] {
     let tier = InMemoryTier::new();
     let process = || HydraCache::local().tier(tier.clone()).build();
@@ -94,6 +99,7 @@ async fn in_tier(key: &str, options: CacheOptions, what: CacheInvalidation) -> [
     [before.is_some(), process().get::<u8>(key).await.unwrap().is_some()]
 }
 
+#[cfg(feature = "sharing")]
 #[tokio::test]
 async fn the_second_tier_shares_and_invalidates_them() {
     let segment = "s".repeat(1_000);

@@ -2,6 +2,10 @@
 //! stores.
 
 #![allow(clippy::unwrap_used, reason = "clippy recognises test functions, but not their helpers")]
+#![cfg_attr(
+    not(all(feature = "audit", feature = "eviction")),
+    allow(dead_code, unused_imports, reason = "only the tests of those features use some helpers")
+)]
 
 #[macro_use]
 mod support;

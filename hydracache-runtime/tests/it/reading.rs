@@ -8,6 +8,7 @@ use crate::support::{cache, plain, seconds, timed};
 
 over_all_stores! {
     every_read_method_returns_a_cached_value,
+    #[cfg(feature = "sharing")]
     every_read_method_returns_nothing_for_an_absent_key,
     get_arc_returns_the_shared_value,
     fetch_returns_the_source_and_the_age,
@@ -27,6 +28,7 @@ async fn every_read_method_returns_a_cached_value(eviction: Eviction) {
     assert!(cache.contains_key("k").await);
 }
 
+#[cfg(feature = "sharing")]
 async fn every_read_method_returns_nothing_for_an_absent_key(eviction: Eviction) {
     let cache = cache(eviction);
     cache.put("other", 1_u8, plain()).await.unwrap();

@@ -3,7 +3,7 @@
 use std::pin::pin;
 use std::task::{Context, Poll, Waker};
 
-use hydracache_runtime::{CacheResult, ErrorKind, Eviction};
+use hydracache_runtime::{CacheResult, ErrorKind};
 
 use crate::refresh_scene::{ENDINGS, Scene, revalidating, stale_on_error};
 use crate::support::{ready, seconds};

@@ -9,11 +9,13 @@ use crate::support::{assert_says, cache, plain};
 
 over_all_stores! {
     reading_another_type_is_an_error_that_names_the_key_and_both_types,
+    #[cfg(feature = "sharing")]
     reading_another_type_does_not_remove_the_entry,
     a_put_rejects_a_value_larger_than_the_entry_limit,
     a_put_rejects_a_value_larger_than_the_cache,
     a_loaded_value_that_is_too_large_is_returned_but_not_stored,
     a_memory_only_value_needs_a_weight_in_a_cache_limited_by_bytes,
+    #[cfg(feature = "sharing")]
     a_fill_token_of_another_cache_is_an_error,
 }
 
@@ -32,6 +34,7 @@ async fn reading_another_type_is_an_error_that_names_the_key_and_both_types(evic
     assert_says(view.fetch("k").await, ErrorKind::TypeMismatch, &pieces);
 }
 
+#[cfg(feature = "sharing")]
 async fn reading_another_type_does_not_remove_the_entry(eviction: Eviction) {
     let cache = cache(eviction);
     cache.put("k", "text".to_owned(), plain()).await.unwrap();
@@ -99,6 +102,7 @@ async fn a_memory_only_value_needs_a_weight_in_a_cache_limited_by_bytes(eviction
     assert!(!handles.contains_key("l").await);
 }
 
+#[cfg(feature = "sharing")]
 async fn a_fill_token_of_another_cache_is_an_error(eviction: Eviction) {
     let (cache, other) = (cache(eviction), cache(eviction));
     cache.put("user:42", 1_u8, plain()).await.unwrap();

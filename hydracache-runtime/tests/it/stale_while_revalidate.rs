@@ -16,6 +16,7 @@ over_all_stores! {
     a_stale_value_is_returned_and_refreshed_in_the_background,
     the_window_for_stale_while_revalidate_starts_at_the_expiry,
     concurrent_calls_in_the_window_start_one_refresh,
+    #[cfg(feature = "sharing")]
     reads_and_calls_without_a_window_never_return_a_stale_value,
     reading_a_stale_value_does_not_remove_it,
     the_sweeper_keeps_stale_values_that_a_call_may_use,
@@ -80,6 +81,7 @@ async fn concurrent_calls_in_the_window_start_one_refresh(eviction: Eviction) {
     assert_eq!((stats.refreshes, stats.stale_served, stats.requests()), (1, 100, 101));
 }
 
+#[cfg(feature = "sharing")]
 async fn reads_and_calls_without_a_window_never_return_a_stale_value(eviction: Eviction) {
     let scene = Scene::new(eviction).await;
     ready(scene.ask(revalidating())).unwrap();

@@ -6,10 +6,13 @@ use crate::support::{WRAPPED, cache, plain, seconds, tagged, timed};
 
 over_all_stores! {
     all_counters_of_a_new_cache_are_zero,
+    #[cfg(feature = "sharing")]
     each_kind_of_read_counts_as_one_hit_or_miss,
     peeking_is_not_counted,
     a_read_of_an_expired_or_invalidated_entry_is_a_miss,
+    #[cfg(feature = "sharing")]
     only_successful_puts_are_counted,
+    #[cfg(feature = "sharing")]
     fills_are_counted_as_stored_or_rejected,
     invalidations_are_counted_by_kind,
     a_read_of_another_type_is_counted_like_any_read,
@@ -32,6 +35,7 @@ async fn all_counters_of_a_new_cache_are_zero(eviction: Eviction) {
     assert!(cache.stats().is_empty());
 }
 
+#[cfg(feature = "sharing")]
 async fn each_kind_of_read_counts_as_one_hit_or_miss(eviction: Eviction) {
     let cache = cache(eviction);
     let view = cache.typed::<u8>("v");
@@ -92,6 +96,7 @@ async fn a_read_of_an_expired_or_invalidated_entry_is_a_miss(eviction: Eviction)
     });
 }
 
+#[cfg(feature = "sharing")]
 async fn only_successful_puts_are_counted(eviction: Eviction) {
     let cache = cache(eviction);
     cache.put("k", 1_u8, plain()).await.unwrap();
@@ -110,6 +115,7 @@ async fn only_successful_puts_are_counted(eviction: Eviction) {
     });
 }
 
+#[cfg(feature = "sharing")]
 async fn fills_are_counted_as_stored_or_rejected(eviction: Eviction) {
     let cache = cache(eviction);
     let token = cache.fill_token("k").unwrap();

@@ -17,6 +17,7 @@ over_all_stores! {
     a_call_with_too_long_a_key_runs_without_the_cache_and_is_counted,
     a_function_the_registry_does_not_know_runs_without_the_cache,
     those_whose_failures_cannot_be_shared_load_for_themselves_at_last,
+    #[cfg(feature = "sharing")]
     bytes_of_another_version_are_a_miss,
     clearing_a_function_ends_its_entries_in_all_versions,
 }
@@ -112,6 +113,7 @@ async fn those_whose_failures_cannot_be_shared_load_for_themselves_at_last(evict
     .await;
 }
 
+#[cfg(feature = "sharing")]
 async fn bytes_of_another_version_are_a_miss(eviction: Eviction) {
     in_runtime(eviction, |cache| async move {
         call(&USERS_1, "7", error_cloner(), ready(Ok(1))).await.unwrap();

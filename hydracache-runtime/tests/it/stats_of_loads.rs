@@ -21,6 +21,7 @@ over_all_stores! {
     a_load_that_continues_after_its_caller_was_cancelled_is_counted_as_adopted,
     a_value_of_another_type_is_loaded_again_and_counted,
     a_loaded_value_that_is_too_large_to_store_is_counted,
+    #[cfg(feature = "sharing")]
     bytes_of_another_type_are_counted_and_loaded_again,
 }
 
@@ -179,6 +180,7 @@ async fn a_loaded_value_that_is_too_large_to_store_is_counted(eviction: Eviction
     assert_eq!(cache.stats().not_stored, 2, "`put` returns an error instead of counting");
 }
 
+#[cfg(feature = "sharing")]
 async fn bytes_of_another_type_are_counted_and_loaded_again(eviction: Eviction) {
     let cache = cache(eviction);
     cache.put("source", "text".to_owned(), plain()).await.unwrap();

@@ -15,6 +15,7 @@ async fn each_call_is_counted_once_over_the_clock() {
     each_call_is_counted_once(Eviction::Clock).await;
 }
 
+#[cfg(feature = "eviction")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn each_call_is_counted_once_over_tiny_lfu() {
     each_call_is_counted_once(Eviction::TinyLfu).await;

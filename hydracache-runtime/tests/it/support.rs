@@ -19,27 +19,27 @@ pub(crate) const EVICTIONS: [Eviction; if cfg!(feature = "eviction") { 3 } else 
 /// With `soak:`, the test command runs only the default store. That is for tests whose result should not
 /// depend on how a store keeps, replaces or evicts entries.
 macro_rules! over_all_stores {
-    (soak: $($test:ident,)*) => {
-        over_all_stores!(clock Clock $($test)*);
+    (soak: $($(#[$only:meta])* $test:ident,)*) => {
+        over_all_stores!(clock Clock $($(#[$only])* $test)*);
         #[cfg(feature = "eviction")]
         mod other_stores {
-            use super::{$($test),*};
-            over_all_stores!(s3_fifo S3Fifo $(#[ignore = "only in the soak"] $test)*);
-            over_all_stores!(tiny_lfu TinyLfu $(#[ignore = "only in the soak"] $test)*);
+            $($(#[$only])* use super::$test;)*
+            over_all_stores!(s3_fifo S3Fifo $($(#[$only])* #[ignore = "only in the soak"] $test)*);
+            over_all_stores!(tiny_lfu TinyLfu $($(#[$only])* #[ignore = "only in the soak"] $test)*);
         }
     };
-    ($($test:ident,)*) => {
-        over_all_stores!(clock Clock $($test)*);
+    ($($(#[$only:meta])* $test:ident,)*) => {
+        over_all_stores!(clock Clock $($(#[$only])* $test)*);
         #[cfg(feature = "eviction")]
-        over_all_stores!(s3_fifo S3Fifo $($test)*);
+        over_all_stores!(s3_fifo S3Fifo $($(#[$only])* $test)*);
         #[cfg(feature = "eviction")]
-        over_all_stores!(tiny_lfu TinyLfu $($test)*);
+        over_all_stores!(tiny_lfu TinyLfu $($(#[$only])* $test)*);
     };
     ($module:ident $eviction:ident $($(#[$attribute:meta])* $test:ident)*) => {
         mod $module {
             $(
-                #[tokio::test]
                 $(#[$attribute])*
+                #[tokio::test]
                 async fn $test() {
                     super::$test(hydracache_runtime::Eviction::$eviction).await;
                 }

@@ -2,7 +2,7 @@
 
 use std::cell::RefCell;
 
-use hydracache_runtime::{HydraCache};
+use hydracache_runtime::HydraCache;
 
 use crate::support::{EVICTIONS, plain, ready};
 

@@ -9,11 +9,13 @@ use crate::support::{plain, seconds, timed};
 
 over_all_stores! {
     without_a_ttl_an_entry_never_expires,
+    #[cfg(feature = "sharing")]
     the_default_ttl_applies_to_every_kind_of_write,
     the_ttl_of_an_entry_overrides_the_default,
     no_ttl_overrides_the_default,
     the_last_ttl_setting_applies,
     an_entry_expires_exactly_at_the_end_of_its_ttl,
+    #[cfg(feature = "sharing")]
     every_read_method_respects_the_ttl,
     a_put_restarts_the_ttl,
     the_ttl_of_a_loaded_value_starts_with_its_load,
@@ -34,6 +36,7 @@ async fn without_a_ttl_an_entry_never_expires(eviction: Eviction) {
     assert_eq!(cache.get::<u8>("k").await.unwrap(), Some(1));
 }
 
+#[cfg(feature = "sharing")]
 async fn the_default_ttl_applies_to_every_kind_of_write(eviction: Eviction) {
     let (cache, clock) = with_default(eviction, seconds(10));
     let view = cache.typed::<u8>("v");
@@ -99,6 +102,7 @@ async fn an_entry_expires_exactly_at_the_end_of_its_ttl(eviction: Eviction) {
     }
 }
 
+#[cfg(feature = "sharing")]
 async fn every_read_method_respects_the_ttl(eviction: Eviction) {
     let (cache, clock) = timed(eviction);
     cache.put("v:k", 1_u8, plain().ttl(seconds(1))).await.unwrap();

@@ -11,13 +11,17 @@ use crate::support::{WRAPPED, assert_says, cache, plain};
 
 over_all_stores! {
     soak:
+    #[cfg(feature = "sharing")]
     the_longest_allowed_key_works_in_every_method,
+    #[cfg(feature = "sharing")]
     every_method_rejects_a_key_that_is_too_long,
     the_namespace_of_a_typed_cache_does_not_count,
     the_key_length_is_measured_in_bytes,
     the_longest_allowed_tag_works,
+    #[cfg(feature = "sharing")]
     every_method_rejects_a_tag_that_is_too_long,
     the_maximum_number_of_tags_works,
+    #[cfg(feature = "sharing")]
     every_method_rejects_too_many_tags,
     an_error_about_options_names_the_key,
 }
@@ -28,6 +32,7 @@ fn long(len: usize) -> String {
 }
 
 /// Uses `key` in every method that takes a key. Returns the results with the method names.
+#[cfg(feature = "sharing")]
 async fn use_key_in_every_method(
     cache: &HydraCache,
     key: &str,
@@ -75,6 +80,7 @@ async fn use_key_in_every_write(
     ]
 }
 
+#[cfg(feature = "sharing")]
 async fn the_longest_allowed_key_works_in_every_method(eviction: Eviction) {
     assert_eq!(MAX_KEY_BYTES, 1 << 20);
     let cache = cache(eviction);
@@ -86,6 +92,7 @@ async fn the_longest_allowed_key_works_in_every_method(eviction: Eviction) {
     assert_eq!(cache.get::<u8>(&key).await.unwrap(), Some(5));
 }
 
+#[cfg(feature = "sharing")]
 async fn every_method_rejects_a_key_that_is_too_long(eviction: Eviction) {
     let cache = cache(eviction);
     cache.put(long(MAX_KEY_BYTES), 7_u8, plain()).await.unwrap();
@@ -146,6 +153,7 @@ async fn the_longest_allowed_tag_works(eviction: Eviction) {
 }
 
 /// Checks that every storing method rejects `options` before it runs a loader, and that nothing is stored.
+#[cfg(feature = "sharing")]
 async fn assert_refused(eviction: Eviction, options: CacheOptions, kind: ErrorKind, pieces: &[&str]) {
     let cache = cache(eviction);
     let bytes = {
@@ -169,6 +177,7 @@ async fn assert_refused(eviction: Eviction, options: CacheOptions, kind: ErrorKi
     assert_eq!(cache.diagnostics().await.estimated_entries, 1, "nothing else may be stored");
 }
 
+#[cfg(feature = "sharing")]
 async fn every_method_rejects_a_tag_that_is_too_long(eviction: Eviction) {
     let options = plain().tag("fine").tag("t".repeat(4097));
     assert_refused(eviction, options, ErrorKind::TagTooLong, &["4097", "4096", "tttt"]).await;
@@ -188,6 +197,7 @@ async fn the_maximum_number_of_tags_works(eviction: Eviction) {
     assert!(!cache.contains_key("k").await);
 }
 
+#[cfg(feature = "sharing")]
 async fn every_method_rejects_too_many_tags(eviction: Eviction) {
     assert_refused(eviction, many_tags(1001), ErrorKind::TooManyTags, &["1001", "1000"]).await;
 }

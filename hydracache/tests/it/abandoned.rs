@@ -5,9 +5,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::FutureExt as _;
-use hydracache::bus::{CacheInvalidation, InMemoryInvalidationBus};
+use hydracache::bus::CacheInvalidation;
+#[cfg(feature = "sharing")]
+use hydracache::bus::InMemoryInvalidationBus;
 use hydracache::prelude::*;
 use hydracache::testing::ManualClock;
+#[cfg(feature = "sharing")]
 use hydracache::tier::Tier as _;
 use hydracache::writes::CommitList;
 use tokio::sync::Semaphore;
@@ -114,6 +117,7 @@ fn nothing_is_cached_while_an_abandoned_write_may_still_commit() {
     }
 }
 
+#[cfg(feature = "sharing")]
 #[test]
 fn other_keys_are_cached_meanwhile_and_other_processes_are_told_again() {
     let bus = Arc::new(InMemoryInvalidationBus::default());
@@ -172,6 +176,7 @@ async fn tagged_by_value(row: u32) -> u32 {
     row
 }
 
+#[cfg(feature = "sharing")]
 #[tokio::test]
 async fn an_unconfirmed_value_does_not_come_from_the_second_tier() {
     let tier = hydracache::testing::InMemoryTier::new();
@@ -193,6 +198,7 @@ async fn shared_bio(row: u32) -> u32 {
     row
 }
 
+#[cfg(feature = "sharing")]
 #[tokio::test]
 async fn the_report_of_a_lost_marker_begins_no_pause() {
     let tier = hydracache::testing::InMemoryTier::new();
@@ -203,6 +209,7 @@ async fn the_report_of_a_lost_marker_begins_no_pause() {
     assert_eq!(here.scope(async { [shared_bio(1).await, shared_bio(2).await] }).await, [1, 1]);
 }
 
+#[cfg(feature = "sharing")]
 #[tokio::test]
 async fn a_running_process_learns_of_a_pause_from_the_second_tier() {
     let tier = hydracache::testing::InMemoryTier::new();

@@ -20,6 +20,7 @@ fn the_maximum_capacity_is_accepted() {
     }
 }
 
+#[cfg(feature = "sharing")]
 #[tokio::test]
 async fn reading_another_type_keeps_the_cached_bytes() {
     let cache = HydraCache::local().build();
@@ -31,6 +32,7 @@ async fn reading_another_type_keeps_the_cached_bytes() {
     assert_eq!(cache.get::<String>("k").await.unwrap().as_deref(), Some("text"));
 }
 
+#[cfg(feature = "sharing")]
 #[tokio::test]
 async fn a_value_that_cannot_be_encoded_is_not_a_hit() {
     let cache = HydraCache::local().build();
@@ -42,6 +44,7 @@ async fn a_value_that_cannot_be_encoded_is_not_a_hit() {
     assert_eq!((cache.stats().hits, cache.stats().misses), (0, 1));
 }
 
+#[cfg(feature = "sharing")]
 #[tokio::test]
 async fn a_typed_cache_accepts_bytes_and_fills() {
     let view = HydraCache::local().build().typed::<u32>("numbers");

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use futures_util::FutureExt;
 use hydracache::prelude::*;
+#[cfg(feature = "sharing")]
 use hydracache::testing::InMemoryTier;
 use hydracache::writes::CommitList;
 
@@ -180,6 +181,7 @@ fn a_commit_on_another_thread_never_misses_the_targets() {
     }
 }
 
+#[cfg(feature = "sharing")]
 #[tokio::test]
 async fn the_write_waits_for_other_processes_and_stays_send() {
     #[invalidates(tags = ["berth:{result}"], new_row, at = commit(tx))]
@@ -219,6 +221,7 @@ fn a_value_that_is_not_send_leaves_the_future_send() {
     assert!(!cached_after(|tx| shared(tx).map(drop).boxed().now_or_never().unwrap())[0]);
 }
 
+#[cfg(feature = "sharing")]
 #[tokio::test]
 async fn an_async_write_never_blocks_while_other_processes_are_slow() {
     #[invalidates(berth(*result), new_row, at = commit(tx))]

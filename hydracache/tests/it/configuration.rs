@@ -175,6 +175,7 @@ fn later_settings_replace_earlier_ones() {
     assert_eq!((twin(1), other_twin(2)), (1, 2));
 }
 
+#[cfg(feature = "sharing")]
 #[tokio::test]
 async fn a_cache_in_a_cluster_takes_its_settings() {
     let capacity = |entries: &str| json!({"caches": {"default": {"max_capacity": entries}}});
@@ -262,6 +263,7 @@ fn a_setting_that_belongs_to_the_owner_of_the_entries_is_reported_as_ignored() {
     });
 }
 
+#[cfg(feature = "sharing")]
 #[test]
 fn the_timeout_of_a_tier_can_be_set() {
     let tier = hydracache::testing::InMemoryTier::new();

@@ -209,6 +209,7 @@ fn a_negative_duration_that_was_cast_to_u64_stores_nothing() {
     assert!(runtime.problems().concat().contains("cast to `u64`"));
 }
 
+#[cfg(feature = "sharing")]
 #[tokio::test]
 async fn a_ttl_that_the_tier_does_not_cut_is_no_problem() {
     #[cached(ttl = "7d", idle = "1h")]

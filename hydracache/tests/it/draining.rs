@@ -5,11 +5,11 @@ use std::sync::atomic::{AtomicUsize, Ordering::SeqCst};
 use std::thread::{self, ThreadId};
 use std::time::Duration;
 
-use hydracache::bus::{
-    CacheInvalidation, CacheInvalidationBus, CacheInvalidationMessage, CacheInvalidationReceiver,
-    InMemoryInvalidationBus,
-};
+use hydracache::bus::{CacheInvalidation, CacheInvalidationMessage};
+#[cfg(feature = "sharing")]
+use hydracache::bus::{CacheInvalidationBus, CacheInvalidationReceiver, InMemoryInvalidationBus};
 use hydracache::prelude::*;
+#[cfg(feature = "sharing")]
 use hydracache::testing::InMemoryTier;
 use hydracache::writes::CommitList;
 use hydracache::{Error, ErrorKind};
@@ -28,6 +28,7 @@ struct Gated {
     needs: Option<ThreadId>,
 }
 
+#[cfg(feature = "sharing")]
 impl Gated {
     fn new(needs: Option<ThreadId>) -> (Self, HydraCache) {
         let bus = Self::without_cache(needs);
@@ -60,6 +61,7 @@ impl Gated {
     }
 }
 
+#[cfg(feature = "sharing")]
 #[async_trait::async_trait]
 impl CacheInvalidationBus for Gated {
     async fn publish(&self, message: CacheInvalidationMessage) -> CacheResult<()> {
@@ -95,6 +97,7 @@ fn replace(fails: bool) -> Result<u32, ()> {
     if fails { Err(()) } else { Ok(2) }
 }
 
+#[cfg(feature = "sharing")]
 #[test]
 fn a_blocking_write_returns_after_the_bus_has_accepted_it() {
     let writes: [fn(); 5] = [
@@ -111,6 +114,7 @@ fn a_blocking_write_returns_after_the_bus_has_accepted_it() {
     }
 }
 
+#[cfg(feature = "sharing")]
 #[test]
 fn a_failure_of_the_bus_is_reported_and_does_not_change_the_result() {
     let (bus, cache) = Gated::new(None);
@@ -125,6 +129,7 @@ fn a_failure_of_the_bus_is_reported_and_does_not_change_the_result() {
     );
 }
 
+#[cfg(feature = "sharing")]
 #[test]
 fn a_thread_that_the_bus_needs_does_not_wait_for_it() {
     let (bus, cache) = Gated::new(Some(thread::current().id()));
@@ -167,6 +172,7 @@ fn with_caching_off_a_blocking_refresh_waits_like_a_write() {
     }
 }
 
+#[cfg(feature = "sharing")]
 #[test]
 fn a_commit_waits_for_each_of_its_caches() {
     let [(slow, first), (quick, second)] = [(); 2].map(|()| Gated::new(None));
@@ -178,6 +184,7 @@ fn a_commit_waits_for_each_of_its_caches() {
     assert_eq!(list.commit().wait_blocking().unwrap_err().kind(), ErrorKind::NotConfirmed);
 }
 
+#[cfg(feature = "sharing")]
 #[test]
 fn a_drain_sends_the_invalidation_of_a_failed_write_again() {
     let (bus, cache) = Gated::new(None);
@@ -187,6 +194,7 @@ fn a_drain_sends_the_invalidation_of_a_failed_write_again() {
     assert_eq!(bus.accepted.load(SeqCst), 2);
 }
 
+#[cfg(feature = "sharing")]
 #[tokio::test]
 async fn a_drain_waits_for_the_values_of_a_second_tier() {
     let cache = HydraCache::local().tier(InMemoryTier::new()).tier_timeout(TIMEOUT).build();

@@ -7,7 +7,9 @@ use std::time::Duration;
 
 use hydracache::LocalBuilder;
 use hydracache::prelude::*;
-use hydracache::testing::{InMemoryTier, ManualClock};
+#[cfg(feature = "sharing")]
+use hydracache::testing::InMemoryTier;
+use hydracache::testing::ManualClock;
 
 use crate::support::{Desk, Down, poll_once, runtime_over, settle};
 
@@ -31,6 +33,7 @@ async fn with_expired_rates(cache: LocalBuilder) -> Runtime {
     runtime
 }
 
+#[cfg(feature = "sharing")]
 #[tokio::test]
 async fn the_next_run_of_a_short_job_gets_the_refreshed_value() {
     let tier = InMemoryTier::new();

@@ -279,6 +279,7 @@ fn a_value_that_a_write_stores_has_the_tags() {
     });
 }
 
+#[cfg(feature = "sharing")]
 #[test]
 fn a_gap_in_a_change_feed_clears_these_functions() {
     let cleared = format!("{:?}", hydracache_runtime::db_support::functions_with_tags().collect::<Vec<_>>());

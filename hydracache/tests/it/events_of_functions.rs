@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+#[cfg(feature = "sharing")]
 use hydracache::bus::InMemoryInvalidationBus;
 use hydracache::event::CacheEventKind::{
     Hit, LoadFailed, LoadStarted, LoadSucceeded, Miss, NamespaceInvalidated, Removed, Stored, TagInvalidated,
@@ -110,6 +111,7 @@ async fn a_subscription_to_the_namespace_receives_only_events_of_the_function() 
 }
 
 /// One function in two processes: a value invalidated in one is loaded again in the other.
+#[cfg(feature = "sharing")]
 #[tokio::test]
 async fn invalidating_a_function_reaches_other_caches_on_the_bus() {
     let bus = Arc::new(InMemoryInvalidationBus::default());

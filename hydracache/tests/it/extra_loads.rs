@@ -7,7 +7,9 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use hydracache::settings::HydraCacheConfig;
-use hydracache::testing::{InMemoryTier, ManualClock};
+#[cfg(feature = "sharing")]
+use hydracache::testing::InMemoryTier;
+use hydracache::testing::ManualClock;
 use hydracache::{HydraCache, Runtime, cached};
 
 use crate::support::{Desk, finish_refreshes, poll_once, runtime_over, settle, with_one_blocking_thread};
@@ -173,6 +175,7 @@ fn the_hedge_of_a_bulk_call_is_one_load() {
     });
 }
 
+#[cfg(feature = "sharing")]
 #[tokio::test]
 async fn stale_values_that_only_the_tier_has_are_refreshed_through_the_queue() {
     #[cached(name = "extra.soft", skip(desk), ttl = "1m", stale_on_error = "1h", soft_timeout = "1s")]

@@ -7,9 +7,13 @@ use std::sync::atomic::{AtomicU64, Ordering::SeqCst};
 use std::time::Duration;
 
 use futures_util::FutureExt as _;
-use hydracache::bus::{CacheInvalidation, InMemoryInvalidationBus};
+use hydracache::bus::CacheInvalidation;
+#[cfg(feature = "sharing")]
+use hydracache::bus::InMemoryInvalidationBus;
 use hydracache::prelude::*;
-use hydracache::testing::{InMemoryTier, ManualClock};
+#[cfg(feature = "sharing")]
+use hydracache::testing::InMemoryTier;
+use hydracache::testing::ManualClock;
 use hydracache::writes::CommitList;
 use tokio::sync::Semaphore;
 
@@ -335,6 +339,7 @@ async fn only_a_fallback_returns_a_hidden_value() {
     .await;
 }
 
+#[cfg(feature = "sharing")]
 #[test]
 fn the_second_tier_does_not_show_a_hidden_value() {
     let tier = InMemoryTier::new();
@@ -349,6 +354,7 @@ fn the_second_tier_does_not_show_a_hidden_value() {
     });
 }
 
+#[cfg(feature = "sharing")]
 #[tokio::test]
 async fn other_processes_pause_caching_after_an_abandoned_write() {
     #[invalidates(crane(), tags = ["pier:1"])]

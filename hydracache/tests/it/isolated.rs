@@ -87,12 +87,14 @@ async fn read_a_stale_value() {
     never_invalidated(&source).await;
 }
 
+#[cfg(feature = "audit")]
 #[hydracache::test(start_paused, audit)]
 #[should_panic(expected = "never_invalidated")]
 async fn the_audit_fails_a_paused_test() {
     read_a_stale_value().await;
 }
 
+#[cfg(feature = "audit")]
 #[hydracache::test(flavor = "multi_thread", audit)]
 #[should_panic(expected = "never_invalidated")]
 async fn the_audit_covers_caches_that_a_worker_builds() {

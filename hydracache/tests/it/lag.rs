@@ -7,7 +7,9 @@ use std::sync::atomic::Ordering::SeqCst;
 use std::time::{Duration, Instant};
 
 use hydracache::audit::Audit;
-use hydracache::testing::{InMemoryTier, ManualClock};
+#[cfg(feature = "sharing")]
+use hydracache::testing::InMemoryTier;
+use hydracache::testing::ManualClock;
 use hydracache::{
     CacheOptions, HydraCache, LocalBuilder, Runtime, cached, cached_impl, choose_source, invalidates,
 };
@@ -238,6 +240,7 @@ fn made_of_it(db: &Db) -> u64 {
 }
 
 /// Markers have the time of the wall clock, so this test takes real time.
+#[cfg(feature = "sharing")]
 #[test]
 fn markers_tell_of_a_write_that_the_tier_has_not_reported() {
     let (tier, db) = (InMemoryTier::new(), Db::default());

@@ -3,10 +3,12 @@
 use std::collections::{BTreeSet, HashMap};
 use std::sync::atomic::{AtomicU32, Ordering::SeqCst};
 
+#[cfg(feature = "sharing")]
 use hydracache::testing::InMemoryTier;
 use hydracache::{HydraCache, HydraCacheEntity, KeySegment, Runtime, Tag, cached, invalidates};
 
 use crate::support::{isolated_sync, runtime_over};
+#[cfg(feature = "sharing")]
 use crate::unshared_values::TIMEOUT;
 
 #[cached(skip(source), tags = ["member:{id}"])]
@@ -47,6 +49,7 @@ fn a_read_with_a_list_behind_a_type_parameter_is_not_cached_nor_is_its_caller() 
     });
 }
 
+#[cfg(feature = "sharing")]
 #[tokio::test]
 async fn no_second_tier_gets_such_a_value() {
     #[cached(skip(source))]

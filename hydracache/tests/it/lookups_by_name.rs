@@ -4,6 +4,7 @@ use std::collections::HashMap;
 use std::time::Duration;
 
 use hydracache::prelude::*;
+#[cfg(feature = "sharing")]
 use hydracache::testing::InMemoryTier;
 
 use crate::support::{isolated_sync, runtime_over};
@@ -80,6 +81,7 @@ fn another_row_spares_a_guest() {
     assert!(ends("pilots", || greeting(None)));
 }
 
+#[cfg(feature = "sharing")]
 #[test]
 fn find_takes_a_shared_none_and_the_right_rows_end_it() {
     let patience = Duration::from_secs(60);

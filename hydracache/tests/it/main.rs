@@ -1,6 +1,10 @@
 //! The public behaviour of the `hydracache` crate, one file per topic.
 
 #![allow(clippy::unwrap_used, reason = "a test may unwrap")]
+#![cfg_attr(
+    not(all(feature = "audit", feature = "eviction")),
+    allow(dead_code, unused_imports, reason = "only the tests of those features use some helpers")
+)]
 
 mod abandoned;
 mod adoption;

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+#[cfg(feature = "sharing")]
 use hydracache::testing::InMemoryTier;
 use hydracache::{HydraCache, Runtime, Source, cached};
 
@@ -17,10 +18,12 @@ macro_rules! times {
     }};
 }
 
+#[cfg(feature = "sharing")]
 pub(crate) fn process(tier: &InMemoryTier) -> Runtime {
     runtime_over(HydraCache::local().tier(tier.clone()).tier_timeout(Duration::from_secs(60)).build())
 }
 
+#[cfg(feature = "sharing")]
 #[test]
 fn helpers_of_different_functions_share_their_values_only_with_other_processes() {
     fn double() -> hydracache::Cached<u32> {
@@ -36,6 +39,7 @@ fn helpers_of_different_functions_share_their_values_only_with_other_processes()
     }
 }
 
+#[cfg(feature = "sharing")]
 #[test]
 fn functions_that_nothing_tells_apart_keep_their_values_in_memory() {
     let (double, triple) = (times!(2).0, times!(3).0);

@@ -2,10 +2,12 @@
 
 use std::marker::PhantomData;
 
+#[cfg(feature = "sharing")]
 use hydracache::testing::InMemoryTier;
 use hydracache::{HydraCache, KeySegment, Runtime, cached, cached_impl};
 
 use crate::support::{isolated_sync, runtime_over};
+#[cfg(feature = "sharing")]
 use crate::unshared_values::TIMEOUT;
 
 trait Unit {
@@ -113,6 +115,7 @@ fn an_invalidation_by_the_name_reaches_each_type() {
     });
 }
 
+#[cfg(feature = "sharing")]
 #[tokio::test]
 async fn only_the_value_of_a_named_type_goes_to_a_second_tier() {
     // Its path has the `{{closure}}` of this async function.

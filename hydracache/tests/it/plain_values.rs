@@ -5,7 +5,9 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU8, Ordering::SeqCst};
 use std::time::Duration;
 
-use hydracache::testing::{InMemoryTier, ManualClock};
+#[cfg(feature = "sharing")]
+use hydracache::testing::InMemoryTier;
+use hydracache::testing::ManualClock;
 use hydracache::{HydraCache, cached, cached_impl, invalidates};
 
 use crate::support::{isolated_sync, runtime_over, warnings};
@@ -62,6 +64,7 @@ fn each_kind_of_function_hits_without_serde() {
     assert!(plain::SITE.is_memory_only() && text::SITE.is_memory_only() && !idle::SITE.is_memory_only());
 }
 
+#[cfg(feature = "sharing")]
 #[test]
 fn with_a_tier_there_is_one_warning() {
     let runtime = runtime_over(
@@ -79,6 +82,7 @@ fn forgotten(source: &AtomicU8) -> Plain {
     Plain(source.load(SeqCst))
 }
 
+#[cfg(feature = "audit")]
 #[hydracache::test(audit)]
 #[should_panic(expected = "plain_values::forgotten")]
 async fn the_audit_compares_them_by_partial_eq() {

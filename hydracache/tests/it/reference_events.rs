@@ -4,9 +4,11 @@ use std::sync::{Arc, mpsc};
 use std::time::Duration;
 
 use async_trait::async_trait;
+use hydracache::bus::CacheInvalidationMessage;
+#[cfg(feature = "sharing")]
 use hydracache::bus::{
-    CacheInvalidationBus, CacheInvalidationMessage, CacheInvalidationReceive, CacheInvalidationReceiver,
-    InMemoryFramedInvalidationBus, InMemoryInvalidationBus,
+    CacheInvalidationBus, CacheInvalidationReceive, CacheInvalidationReceiver, InMemoryFramedInvalidationBus,
+    InMemoryInvalidationBus,
 };
 use hydracache::event::{CacheEventKind, CacheEventOrigin};
 use hydracache::{CacheOptions, CacheResult, HydraCache};
@@ -79,6 +81,7 @@ async fn events_are_published_only_with_a_subscriber() -> CacheResult<()> {
     Ok(())
 }
 
+#[cfg(feature = "sharing")]
 #[tokio::test]
 async fn two_caches_on_a_bus_share_invalidations() -> CacheResult<()> {
     let bus = Arc::new(InMemoryInvalidationBus::default());
@@ -101,6 +104,7 @@ async fn two_caches_on_a_bus_share_invalidations() -> CacheResult<()> {
     Ok(())
 }
 
+#[cfg(feature = "sharing")]
 #[test]
 fn caches_on_a_framed_bus_can_be_built_outside_an_async_runtime() {
     let bus = Arc::new(InMemoryFramedInvalidationBus::for_cluster("shop", 128));
@@ -115,6 +119,7 @@ fn caches_on_a_framed_bus_can_be_built_outside_an_async_runtime() {
 #[derive(Debug, Clone)]
 struct Void;
 
+#[cfg(feature = "sharing")]
 #[async_trait]
 impl CacheInvalidationBus for Void {
     async fn publish(&self, message: CacheInvalidationMessage) -> CacheResult<()> {
@@ -129,6 +134,7 @@ impl CacheInvalidationBus for Void {
 
 struct Nothing;
 
+#[cfg(feature = "sharing")]
 #[async_trait]
 impl CacheInvalidationReceiver for Nothing {
     async fn recv(&mut self) -> CacheInvalidationReceive {
@@ -136,6 +142,7 @@ impl CacheInvalidationReceiver for Nothing {
     }
 }
 
+#[cfg(feature = "sharing")]
 #[tokio::test]
 async fn a_custom_transport_needs_two_small_traits() -> CacheResult<()> {
     let cache = HydraCache::local().invalidation_bus(Void).build();

@@ -2,6 +2,7 @@
 
 use std::time::{Duration, SystemTime};
 
+#[cfg(feature = "sharing")]
 use hydracache::testing::InMemoryTier;
 use hydracache::{HydraCache, Runtime, cached};
 use tokio::time::{sleep, timeout};
@@ -148,6 +149,7 @@ fn limited(id: u8) -> u8 {
     id
 }
 
+#[cfg(feature = "sharing")]
 #[test]
 fn a_size_of_zero_is_logged_once_unless_a_tier_has_the_values() {
     let logged = |cache: HydraCache| {

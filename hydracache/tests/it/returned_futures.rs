@@ -9,11 +9,13 @@ use std::time::Duration;
 
 use futures_util::FutureExt;
 use futures_util::future::{BoxFuture, LocalBoxFuture};
-use hydracache::bus::{
-    CacheInvalidation, CacheInvalidationBus, CacheInvalidationReceive, InMemoryInvalidationBus,
-};
+use hydracache::bus::CacheInvalidation;
+#[cfg(feature = "sharing")]
+use hydracache::bus::{CacheInvalidationBus, CacheInvalidationReceive, InMemoryInvalidationBus};
 use hydracache::prelude::*;
-use hydracache::testing::{InMemoryTier, ManualClock};
+#[cfg(feature = "sharing")]
+use hydracache::testing::InMemoryTier;
+use hydracache::testing::ManualClock;
 use hydracache::writes::CommitList;
 
 use crate::support::{Down, isolated_sync, poll_once, runtime_over};
@@ -200,6 +202,7 @@ fn the_future_reads_its_own_write_back() {
     });
 }
 
+#[cfg(feature = "sharing")]
 #[tokio::test]
 async fn the_future_waits_for_other_processes_if_its_output_is_send() {
     #[invalidates(heat(1))]
@@ -243,6 +246,7 @@ async fn the_future_waits_for_other_processes_if_its_output_is_send() {
     }
 }
 
+#[cfg(feature = "sharing")]
 #[tokio::test]
 async fn several_attributes_are_one_write_after_the_future() {
     #[invalidates(heat(1))]

@@ -8,8 +8,10 @@ use hydracache::value::CacheValue;
 use hydracache::{CacheOptions, HydraCacheEntity, cached};
 use serde::{Deserialize, Serialize};
 
+#[cfg(feature = "sharing")]
 use crate::unshared_values::{TIMEOUT, loads_and_refusals, processes};
 
+#[cfg(feature = "sharing")]
 async fn is_shared<T: CacheValue>(value: T) -> bool {
     let [here, there] = processes().map(|runtime| runtime.default_cache().clone());
     here.get_or_insert_with("key", CacheOptions::new(), || async { value }).await.unwrap();
@@ -19,6 +21,7 @@ async fn is_shared<T: CacheValue>(value: T) -> bool {
     is_shared
 }
 
+#[cfg(feature = "sharing")]
 macro_rules! row {
     ($($fields:tt)*) => {{
         #[derive(Clone, Default, Serialize, Deserialize)]
@@ -27,6 +30,7 @@ macro_rules! row {
     }};
 }
 
+#[cfg(feature = "sharing")]
 #[tokio::test]
 async fn the_manual_api_keeps_such_a_value_in_its_process() {
     #[derive(Clone, Serialize, Deserialize)]
@@ -44,6 +48,7 @@ async fn the_manual_api_keeps_such_a_value_in_its_process() {
     assert!(!is_shared(beside_omitted).await);
 }
 
+#[cfg(feature = "sharing")]
 #[tokio::test]
 async fn a_type_that_loses_nothing_is_shared() {
     let plain = row! {
@@ -63,6 +68,7 @@ async fn a_type_that_loses_nothing_is_shared() {
     assert!(is_shared(row!(id: u8, #[serde(skip_deserializing)] empty: String)).await);
 }
 
+#[cfg(feature = "sharing")]
 #[tokio::test]
 async fn the_derive_sees_a_field_in_the_padding_and_beside_flatten() {
     #[derive(Clone, Default, Serialize, Deserialize, HydraCacheEntity)]
@@ -80,6 +86,7 @@ async fn the_derive_sees_a_field_in_the_padding_and_beside_flatten() {
     assert!(!is_shared(vec![Padded::default()]).await && !is_shared(Flat::default()).await);
 }
 
+#[cfg(feature = "sharing")]
 #[tokio::test]
 async fn the_reader_refuses_the_value_of_a_put_that_could_not_read_it_back() {
     let [here, there] = processes().map(|runtime| runtime.default_cache().clone());
@@ -110,12 +117,14 @@ fn login<const MASKS: bool>() -> Login<MASKS> {
     Login { id: 0, hash: "secret".into() }
 }
 
+#[cfg(feature = "sharing")]
 #[test]
 fn a_debug_that_masks_or_omits_the_field_proves_nothing() {
     assert_eq!(loads_and_refusals(|| login::<true>().hash == "secret"), [(1, 1); 2]);
     assert_eq!(loads_and_refusals(|| login::<false>().hash == "secret"), [(1, 1); 2]);
 }
 
+#[cfg(feature = "sharing")]
 #[tokio::test]
 async fn the_user_can_share_it_anyway() {
     #[derive(Clone, Default, Serialize, Deserialize)]
@@ -140,11 +149,13 @@ fn members() -> Vec<Member<1>> {
     vec![Member { id: 7, name: "Ada".into(), suspended: true }]
 }
 
+#[cfg(feature = "sharing")]
 #[cached(tier_only)]
 fn large_member() -> Member<2> {
     Member { id: 7, name: "Ada".into(), suspended: true }
 }
 
+#[cfg(feature = "sharing")]
 #[test]
 fn the_value_of_a_function_needs_a_trait_for_the_comparison_or_the_word_of_the_user() {
     assert_eq!(loads_and_refusals(|| members()[0].suspended), [(1, 1); 2]);

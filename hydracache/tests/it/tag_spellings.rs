@@ -6,9 +6,11 @@ use std::sync::atomic::{AtomicU32, Ordering::SeqCst};
 
 use hydracache::Tag;
 use hydracache::prelude::*;
+#[cfg(feature = "sharing")]
 use hydracache::testing::InMemoryTier;
 
 use crate::support::{isolated_sync, runtime_over, warnings};
+#[cfg(feature = "sharing")]
 use crate::unshared_values::TIMEOUT;
 
 #[derive(Clone, Copy, KeySegment)]
@@ -154,6 +156,7 @@ fn templates_alone_and_a_helper_with_entity_stay_cached() {
     });
 }
 
+#[cfg(feature = "sharing")]
 #[tokio::test]
 async fn a_finding_ends_the_values_of_its_name_and_those_made_of_them_in_each_cache() {
     #[cached(skip(source), tags = ["spelled-team:{id}"])]

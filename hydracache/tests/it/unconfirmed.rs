@@ -3,10 +3,11 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use hydracache::bus::{
-    CacheInvalidation, CacheInvalidationBus, CacheInvalidationReceive, InMemoryInvalidationBus,
-};
+use hydracache::bus::CacheInvalidation;
+#[cfg(feature = "sharing")]
+use hydracache::bus::{CacheInvalidationBus, CacheInvalidationReceive, InMemoryInvalidationBus};
 use hydracache::prelude::*;
+#[cfg(feature = "sharing")]
 use hydracache::testing::InMemoryTier;
 use hydracache::writes::{CommitList, NotConfirmed};
 
@@ -59,6 +60,7 @@ async fn all_writes(outcome: fn() -> Saved) -> [Saved; 3] {
     [save(outcome()).await, save_if_changed(outcome()).await, replace(outcome())]
 }
 
+#[cfg(feature = "sharing")]
 #[tokio::test]
 async fn a_write_says_that_it_has_happened_but_was_not_confirmed() {
     let (tier, long) = (InMemoryTier::new(), Duration::from_secs(60));
@@ -85,6 +87,7 @@ async fn a_write_says_that_it_has_happened_but_was_not_confirmed() {
     runtime_over(cache.clone()).scope(writes).await;
 }
 
+#[cfg(feature = "sharing")]
 #[tokio::test]
 async fn the_targets_of_a_write_are_one_message() {
     let bus = Arc::new(InMemoryInvalidationBus::default());

@@ -3,9 +3,9 @@
 use std::marker::PhantomData;
 use std::sync::Arc;
 
-use hydracache::bus::{
-    CacheInvalidation, CacheInvalidationBus, CacheInvalidationReceive, InMemoryInvalidationBus,
-};
+use hydracache::bus::CacheInvalidation;
+#[cfg(feature = "sharing")]
+use hydracache::bus::{CacheInvalidationBus, CacheInvalidationReceive, InMemoryInvalidationBus};
 use hydracache::{HydraCache, KeySegment, Runtime, cache_put, cached, invalidates};
 
 use crate::support::{isolated_sync, runtime_over};
@@ -108,6 +108,7 @@ async fn strings_share_their_entry_if_the_function_cannot_tell_them_apart() {
 }
 
 /// Stored records can have the key `table@0:7` for all types.
+#[cfg(feature = "sharing")]
 #[tokio::test]
 async fn invalidations_cross_between_keys_with_and_without_types() {
     let bus = Arc::new(InMemoryInvalidationBus::default());

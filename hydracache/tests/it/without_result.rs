@@ -221,6 +221,7 @@ fn the_cache_may_come_from_the_result_from_a_row_or_from_behind_a_lock() {
     }
 }
 
+#[cfg(feature = "sharing")]
 #[tokio::test]
 async fn a_tag_that_begins_with_an_id_has_no_marker_for_its_start() {
     use hydracache::tier::Tier as _;

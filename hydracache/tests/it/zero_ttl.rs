@@ -5,7 +5,9 @@ use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering::SeqCst;
 use std::time::Duration;
 
-use hydracache::testing::{InMemoryTier, ManualClock};
+#[cfg(feature = "sharing")]
+use hydracache::testing::InMemoryTier;
+use hydracache::testing::ManualClock;
 use hydracache::{HydraCache, Runtime, cache_put, cached, cached_impl};
 use serde_json::json;
 
@@ -231,6 +233,7 @@ fn a_recursion_that_inherits_a_zero_takes_linear_time_in_each_call() {
     });
 }
 
+#[cfg(feature = "sharing")]
 #[tokio::test]
 async fn so_does_an_async_recursion_over_a_bulk_function_also_with_a_tier() {
     #[cached(skip(rates))]

@@ -11,6 +11,10 @@
 //! Planted bugs apply to the whole process, so one test runs at a time.
 
 #![allow(clippy::unwrap_used, reason = "a test that panics fails")]
+#![cfg_attr(
+    not(all(feature = "audit", feature = "eviction")),
+    allow(dead_code, unused_imports, reason = "only the tests of those features use some helpers")
+)]
 
 mod gate;
 mod overload;

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use hydracache::prelude::*;
+#[cfg(feature = "sharing")]
 use hydracache::testing::InMemoryTier;
 use hydracache_runtime::PlantedBug;
 use tokio::spawn;
@@ -146,6 +147,7 @@ async fn rotate_secrets() -> u64 {
 }
 
 /// With a tier, a caller knows such a value only by its digest and its function.
+#[cfg(feature = "sharing")]
 #[test]
 fn a_write_of_a_whole_function_hides_the_callers_of_a_memory_only_function() {
     simulate(async || {

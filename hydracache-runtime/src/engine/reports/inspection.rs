@@ -72,7 +72,7 @@ impl Inspector<'_> {
     }
 
     #[cfg(all(test, feature = "insight"))]
-    pub(crate) fn events(self) -> &'a crate::event::EventHub {
+    pub(crate) fn events(&self) -> &crate::event::EventHub {
         &self.engine.events
     }
 

@@ -90,6 +90,7 @@ fn thread_local_hits_keep_an_entry_from_eviction() {
     }
 }
 
+#[cfg(feature = "eviction")]
 #[test]
 fn other_stores_see_every_read() {
     for eviction in [Eviction::S3Fifo, Eviction::TinyLfu] {

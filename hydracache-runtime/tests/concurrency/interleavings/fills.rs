@@ -140,6 +140,7 @@ async fn a_filled_entry_can_be_invalidated() {
     }
 }
 
+#[cfg(feature = "sharing")]
 #[tokio::test]
 async fn the_same_rules_apply_to_fills_with_bytes() {
     for eviction in EVICTIONS {

@@ -126,6 +126,7 @@ async fn loads_with_cycles_always_end() {
     }
 }
 
+#[cfg(feature = "eviction")]
 #[test]
 fn a_cycle_through_another_cache_is_an_error() {
     fn from_other(one: HydraCache, other: HydraCache) -> BoxFuture<'static, CacheResult<u64>> {

@@ -150,7 +150,10 @@ fn load(board: &Arc<Board>, key: u64, steps: u64) -> impl Future<Output = Row> +
 pub(super) async fn churn_tags(board: Arc<Board>) {
     let mut dice = Dice::new(0xC000);
     // A second tier has to be told of each one, and reads wait for that.
-    let has_tier = board.door.cache().tier_status().is_some();
+    let has_tier = cfg_select! {
+        feature = "sharing" => board.door.cache().tier_status().is_some(),
+        _ => false,
+    };
     let (most, pauses) = if has_tier { (4, 2000) } else { (200, 20) };
     while !board.is_over() {
         for _ in 0..dice.roll(most) {

@@ -3,6 +3,7 @@
 use std::collections::HashMap;
 
 use futures_util::future::join_all;
+#[cfg(feature = "sharing")]
 use hydracache::testing::InMemoryTier;
 use hydracache::{CacheOptions, HydraCache, Runtime, cached};
 use tokio::time::{sleep, timeout};
@@ -203,6 +204,7 @@ fn disconnects_between_healthy_loads_and_postponed_hedges_log_nothing() {
     assert_eq!(logged, [""; 0]);
 }
 
+#[cfg(feature = "sharing")]
 #[test]
 fn an_outage_of_the_tier_and_the_source_is_withdrawn() {
     #[cached(skip(source), ttl = "10s", stale_on_error = "1h")]
@@ -229,6 +231,7 @@ fn an_outage_of_the_tier_and_the_source_is_withdrawn() {
     });
 }
 
+#[cfg(feature = "sharing")]
 #[tokio::test]
 async fn bytes_of_another_type_are_withdrawn_without_a_load() {
     let clock = hydracache::testing::ManualClock::new();
