@@ -28,6 +28,8 @@ pub(crate) fn check_all() -> anyhow::Result<()> {
 /// Runs `cargo check` with [`MAIN_FEATURES`]. One crate may hide there that another lacks a feature of a
 /// dependency.
 pub(crate) fn check_main() -> anyhow::Result<()> {
+    // Beside `hydracache-check`, it would have `sharing` and `audit`.
+    check(&[format!("hydracache@{}", env!("CARGO_PKG_VERSION"))], &[])?;
     let packages: Vec<_> = workspace::published()?.iter().map(workspace::specification).collect();
     let check =
         |features: &&[&str]| check(&packages, &["--no-default-features", "--features", &features.join(",")]);

@@ -101,7 +101,7 @@ fn compile_all(target: &str) -> anyhow::Result<()> {
     let mut command = cargo("check", target)?;
     command.args(["--package", &facade(), "--package", "hydracache-cluster", "--features"]);
     command.arg(
-        "hydracache/actuator,hydracache/disk,hydracache/toml,\
+        "hydracache/actuator,hydracache/disk,hydracache/eviction,hydracache/toml,\
          hydracache-cluster/http,hydracache-cluster/redb,hydracache-cluster/redis",
     );
     // Replaces the build script of zstd, which would need the C headers of the platform. Nothing is linked.
@@ -116,6 +116,7 @@ fn compile_for_wasi() -> anyhow::Result<()> {
         Ok(command)
     };
     workspace::run(with("toml")?)?;
+    workspace::run(with("audit,eviction,toml")?)?;
     let error =
         workspace::output(&mut with("toml,disk")?).err().context("`disk` compiles for WASI")?.to_string();
     let first = error.lines().find(|line| line.starts_with("error")).unwrap_or_default();

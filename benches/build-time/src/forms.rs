@@ -146,9 +146,13 @@ impl Form {
         self.uncached.unwrap_or(self)
     }
 
+    /// Other forms are built without `hydracache-db`, which enables `sharing`.
+    pub(super) fn uses_queries(&self) -> bool {
+        self.call.contains("db.queries")
+    }
+
     pub(super) fn program(&self, functions: usize) -> String {
-        // Only where it is used, because it would link the whole library.
-        let (new, field) = if self.call.contains("db.queries") {
+        let (new, field) = if self.uses_queries() {
             (
                 r#"queries: hydracache_db::DbCache::new(hydracache::HydraCache::local().build(), "db")"#,
                 "queries: hydracache_db::DbCache",

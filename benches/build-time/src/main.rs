@@ -4,8 +4,7 @@
 //! of the same functions without a cache, is divided by the number of further functions. So the fixed cost of
 //! a library is not in it.
 //!
-//! `cargo check` also checks the functions of a handle that nobody calls. The linker keeps the audit, because
-//! `HYDRACACHE_AUDIT` can start it in any program.
+//! `cargo check` also checks the functions of a handle that nobody calls.
 
 mod costs;
 mod forms;

@@ -45,7 +45,7 @@ edition = "2024"
 [dependencies]
 cached = {{ version = "4", optional = true, default-features = false, features = ["ahash", "async", "proc_macro", "time_stores"] }}
 hydracache = {{ path = '{}' }}
-hydracache-db = {{ path = '{}' }}
+hydracache-db = {{ path = '{}', optional = true }}
 serde = {{ version = "1", features = ["derive"] }}
 tokio = {{ version = "1", features = ["rt"] }}
 
@@ -117,6 +117,7 @@ strip = true
     fn build(&self, form: &Form, functions: usize, arguments: &[&str]) -> anyhow::Result<Duration> {
         let mut command = self.command_for(&form.program(functions), arguments[0])?;
         command.args((form.name == PEER.name).then_some("--features=cached"));
+        command.args(form.uses_queries().then_some("--features=hydracache-db"));
         command.args(&arguments[1..]);
         timed(command)
     }

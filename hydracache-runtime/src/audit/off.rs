@@ -19,7 +19,7 @@ pub(crate) mod caches {
     use std::sync::Once;
 
     use super::{Audit, Engine, Mode};
-    use crate::problem::{ProblemKind, finding, has_no_log, report};
+    use crate::problem::{OF_PROCESS, ProblemKind, finding, has_no_log, report};
 
     /// Refuses the audit, unless it is off, or the builder of the cache has set one before.
     ///
@@ -35,7 +35,7 @@ pub(crate) mod caches {
             fix = "enable the `audit` feature of `hydracache`, for tests under `[dev-dependencies]`"
         );
         assert!(matches!(audit.mode, Mode::OneIn(_)), "{finding}");
-        report!(engine.reporter().problems(), ProblemKind::IgnoredSetting, "audit", finding = &finding);
+        report!(OF_PROCESS, ProblemKind::IgnoredSetting, "audit", finding = &finding);
         if has_no_log() {
             // `eprintln!` would panic on a closed pipe.
             PRINTED.call_once(|| _ = writeln!(stderr(), "hydracache: {finding}"));

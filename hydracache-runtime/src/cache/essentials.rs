@@ -7,11 +7,9 @@ use serde::Serialize;
 use super::HydraCache;
 use crate::base::error::CacheResult;
 use crate::base::platform::MaybeSend;
-use crate::base::sync::Arc;
 use crate::cache::builder::LocalBuilder;
 use crate::cache::key_ops::{LoadRequest, view};
 use crate::cache::typed::TypedCache;
-use crate::engine::Engine;
 use crate::engine::Initiator;
 use crate::entry::options::CacheOptions;
 use crate::entry::value::{CacheValue, ValueFormat};
@@ -207,11 +205,5 @@ impl HydraCache {
     #[doc(alias = "hit_ratio", alias = "metrics")]
     pub fn stats(&self) -> CacheStats {
         self.engine.inspector().stats()
-    }
-}
-
-impl HydraCache {
-    pub(crate) fn of(engine: Arc<Engine>) -> Self {
-        Self { listed_in: engine.attachments.get_or_init(Default::default), engine }
     }
 }

@@ -49,7 +49,7 @@ impl Deref for Watched {
 
 impl Discovered {
     fn upgrade(&self) -> Option<Watched> {
-        let cache = HydraCache::of(self.engine.upgrade()?);
+        let cache = HydraCache { engine: self.engine.upgrade()? };
         Some(Watched { name: self.name.clone(), cache, records: Arc::clone(&self.records) })
     }
 }

@@ -70,7 +70,7 @@ mod plain_values;
 mod put_during_a_load;
 #[cfg(feature = "sharing")]
 mod read_back;
-#[cfg(feature = "tower")]
+#[cfg(all(feature = "sharing", feature = "tower"))]
 mod read_your_writes;
 mod recorded_keys;
 mod reference;
@@ -79,7 +79,7 @@ mod reference_cluster;
 mod reference_events;
 mod refresh_queue;
 mod renewing;
-#[cfg(feature = "toml")]
+#[cfg(all(feature = "sharing", feature = "toml"))]
 mod replicas_on_a_bus;
 mod reports;
 mod returned_futures;
@@ -102,7 +102,7 @@ mod thin_path;
 mod threads;
 #[cfg(feature = "sharing")]
 mod tier_only;
-#[cfg(feature = "tower")]
+#[cfg(all(feature = "sharing", feature = "tower"))]
 mod tier_service;
 mod unconfirmed;
 mod unnamed_types;

@@ -27,25 +27,33 @@ pub(super) fn write_json(crates: &[&str], features: Features) -> anyhow::Result<
     for file in files.iter().filter(|file| file.exists()) {
         fs::remove_file(file)?;
     }
-    let mut command = workspace::cargo(&["doc", "--quiet", "--no-deps", "--lib"]);
-    match features {
+    for selection in selections(crates, features)? {
+        let mut command = workspace::cargo(&["doc", "--quiet", "--no-deps", "--lib"]);
+        command.args(selection).arg("--target-dir").arg(&target).env("RUSTDOC", wrapper(&target)?);
+        // Pages link to items of all features.
+        let lints = if matches!(features, Features::All) { "-D warnings" } else { "--cap-lints allow" };
+        command.env("RUSTDOCFLAGS", format!("{FLAGS} {lints}"));
+        workspace::run(command)?;
+    }
+    Ok(files)
+}
+
+/// The arguments for each call of cargo.
+fn selections(crates: &[&str], features: Features) -> anyhow::Result<Vec<Vec<String>>> {
+    Ok(match features {
         // The selection of clippy in CI, so that the dependencies are already checked. `--examples` adds the
         // features of development dependencies, which clippy has.
         Features::All => {
-            command.args(["--workspace", "--exclude=hydracache-benches", "--all-features", "--examples"])
+            let all = ["--workspace", "--exclude=hydracache-benches", "--all-features", "--examples"];
+            vec![all.map(str::to_owned).to_vec()]
         }
+        // Each crate alone, because one enables features of another.
         Features::Default => {
             let members = workspace::members(&workspace::root())?;
             let packages = members.iter().filter(|package| crates.contains(&package.name.as_str()));
-            command.args(packages.map(|package| format!("--package={}", workspace::specification(package))))
+            packages.map(|package| vec![format!("--package={}", workspace::specification(package))]).collect()
         }
-    };
-    command.arg("--target-dir").arg(&target).env("RUSTDOC", wrapper(&target)?);
-    // Pages link to items of all features.
-    let lints = if matches!(features, Features::All) { "-D warnings" } else { "--cap-lints allow" };
-    command.env("RUSTDOCFLAGS", format!("{FLAGS} {lints}"));
-    workspace::run(command)?;
-    Ok(files)
+    })
 }
 
 fn wrapper(target: &Path) -> std::io::Result<PathBuf> {

@@ -39,6 +39,10 @@ impl LocalBuilder {
     ///
     /// [`Configuration`](crate::ErrorKind::Configuration) for invalid settings.
     /// [`Backend`](crate::ErrorKind::Backend) if the thread for the invalidation bus cannot be started.
+    ///
+    /// # Panics
+    ///
+    /// If a test asks for an [`audit`](Self::audit) in a program without that feature.
     pub fn try_build(self) -> Result<HydraCache, Error> {
         submitted::register_all_entities();
         memoized::log_problems();
@@ -60,7 +64,7 @@ impl Runtime {
         let others = all_engines().filter(|engine| {
             !engine.config().is_standalone && engine.attachments.get::<InRuntime>().is_none()
         });
-        others.map(HydraCache::of).collect()
+        others.map(|engine| HydraCache { engine }).collect()
     }
 
     /// Applies `enabled` and `audit` to the memoized functions. Only for the installed runtime.
