@@ -9,7 +9,8 @@ use crate::base::error::{Error, ErrorKind, preview};
 /// How a cache checks its own answers: a hit runs the loader anyway, and compares.
 ///
 /// The variable `HYDRACACHE_AUDIT` sets it for all caches, and
-/// [`LocalBuilder::audit`](crate::LocalBuilder::audit) for one. By default it is off. It needs the `audit` feature.
+/// [`LocalBuilder::audit`](crate::LocalBuilder::audit) for one. By default it is off. It needs the `audit`
+/// feature.
 ///
 /// ```
 /// # mod hydracache { pub use {hydracache_runtime as audit, hydracache_runtime::*}; }

@@ -20,7 +20,8 @@ fn id_of_linker() -> Option<&'static [u8]> {
             // In a static program, `buildid` finds nothing and logs an error.
             if cfg!(target_feature = "crt-static") { None } else { buildid::build_id() }
         }
-        // On Windows, `buildid` gives a library the id of its host. On Apple's systems, a library cannot link it.
+        // On Windows, `buildid` gives a library the id of its host. On Apple's systems, a library cannot link
+        // it.
         _ => None,
     }
 }

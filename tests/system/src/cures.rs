@@ -17,7 +17,8 @@ pub async fn cures(runtime: &Runtime) -> Cures {
     cures_after(runtime, async {}).await
 }
 
-/// The fixes that the page shows after `work`. Rules about rates count only the calls since the start of the actuator.
+/// The fixes that the page shows after `work`. Rules about rates count only the calls since the start of the
+/// actuator.
 pub async fn cures_after(runtime: &Runtime, work: impl Future<Output = ()>) -> Cures {
     let text = |value: &Value| value.as_str().unwrap().to_owned();
     let warnings = warnings_after(runtime, work).await;

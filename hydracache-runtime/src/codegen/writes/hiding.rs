@@ -1,4 +1,5 @@
-//! [`OwnHiding`]: the hiding of a write attribute, which is not open while the write waits for its announcement.
+//! [`OwnHiding`]: the hiding of a write attribute, which is not open while the write waits for its
+//! announcement.
 //!
 //! A write that waits has done nothing yet. Hiding its targets for that round trip would only cost loads.
 //! That assumes that a macro between two attributes writes nothing itself.

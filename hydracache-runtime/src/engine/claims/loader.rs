@@ -13,7 +13,7 @@ use crate::engine::flights::Progress;
 pub(crate) struct LoaderState {
     /// Set if the caller polls the load.
     progress: OnceLock<Arc<Progress>>,
-    /// The loader waits for a connection. See [`queue`](crate::engine::queue).
+    /// The loader waits for a connection. See [`queue`](crate::engine::queue()).
     is_queued: AtomicBool,
     /// What the loader has read from caches. Set by its first cached call.
     reads: OnceLock<Arc<Reads>>,

@@ -7,8 +7,8 @@ use once_cell::race::OnceBox;
 use crate::base::fault_injection::{PlantedBug, planted};
 use crate::engine::flights::Flight;
 
-/// The default is that of a load which is alone. Most loads stay alone, so a claim gets a [`Flight`] only when
-/// a second caller wants its key.
+/// The default is that of a load which is alone. Most loads stay alone, so a claim gets a [`Flight`] only
+/// when a second caller wants its key.
 #[derive(Default)]
 pub(crate) struct Standing {
     began: Beginning,

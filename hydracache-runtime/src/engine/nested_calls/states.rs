@@ -192,8 +192,8 @@ impl<'a> Recursion<'a> {
         }
     }
 
-    /// Keeps an entry that expired while it was loading, so that the recursion need not load it again. `now` is
-    /// the end of that load.
+    /// Keeps an entry that expired while it was loading, so that the recursion need not load it again. `now`
+    /// is the end of that load.
     pub(crate) fn keep_expired(self, entry: &Arc<Entry>, now: Tick) {
         let Some(recursions) = self.if_deep() else { return };
         if is_cheap_to_reload(entry) {

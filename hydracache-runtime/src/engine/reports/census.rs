@@ -2,8 +2,18 @@
 
 use std::hash::BuildHasher;
 
-use crate::engine::EntryState;
 use crate::entry::Entry;
+
+/// Whether a stored entry can still be returned.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum EntryState {
+    /// Every read returns it.
+    Live,
+    /// Only calls that accept stale values return it.
+    Stale,
+    /// No call returns it. The sweeper removes it soon.
+    Dead,
+}
 
 /// How many entries a cache has, and how many different tags they have.
 #[derive(Debug, Clone, Copy, Default)]

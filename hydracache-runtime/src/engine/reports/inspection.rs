@@ -1,6 +1,6 @@
 //! What observers read: entries, their sizes, running loads, and the statistics.
 
-use super::census::{Census, Counts};
+use super::census::{Census, Counts, EntryState};
 use crate::base::sync::{Arc, Ordering};
 use crate::base::time::clock::Tick;
 use crate::engine::Engine;
@@ -9,17 +9,6 @@ use crate::entry::{Entry, Reach};
 use crate::event::{CacheDiagnostics, CacheStats};
 use crate::key::{KeyRef, StoreKey};
 use crate::memory::store::Displaced;
-
-/// Whether a stored entry can still be returned.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum EntryState {
-    /// Every read returns it.
-    Live,
-    /// Only calls that accept stale values return it.
-    Stale,
-    /// No call returns it. The sweeper removes it soon.
-    Dead,
-}
 
 /// A load that is running.
 #[derive(Debug)]

@@ -9,7 +9,7 @@ pub fn state_of<T: Send + Sync + 'static>(cache: &HydraCache, new: impl Fn() -> 
     cache.engine.attachments.get_or_init(new)
 }
 
-/// The problems of a cache. Add one with [`report!`].
+/// The problems of a cache. Add one with `report!`.
 pub fn problems_of(cache: &HydraCache) -> &Problems {
     cache.engine.reporter().problems()
 }

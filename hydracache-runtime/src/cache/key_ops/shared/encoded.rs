@@ -48,8 +48,8 @@ impl KeyOps<'_> {
         self.fill_new(token, options, self.checked_bytes(token.key(), bytes)?)
     }
 
-    /// The value of encoded bytes, or an error if their envelope is damaged. The value itself is decoded by its
-    /// first read.
+    /// The value of encoded bytes, or an error if their envelope is damaged. The value itself is decoded by
+    /// its first read.
     fn checked_bytes(&self, key: &str, bytes: Bytes) -> CacheResult<Unfinished> {
         Envelope::open(&bytes).map_err(|error| error.about(key))?;
         Ok(of_bytes(bytes, self.engine.config().sharing.codec.clone()))
