@@ -61,8 +61,8 @@ pub fn check(directory: &str, scratch: &str, trybuild: impl Fn(PathBuf)) {
 /// trybuild reads its mode from the environment, so this needs a process. It fails if a program compiles.
 fn record_errors(copies: &Path) {
     let mut test = Command::new(env::current_exe().unwrap());
-    let output =
-        test.arg("refused_programs").env(COPIES, copies).env("TRYBUILD", "overwrite").output().unwrap();
+    test.args(["refused_programs", "--include-ignored"]);
+    let output = test.env(COPIES, copies).env("TRYBUILD", "overwrite").output().unwrap();
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
 }
 

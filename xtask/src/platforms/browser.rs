@@ -5,7 +5,7 @@ use std::process::Command;
 
 use anyhow::{Context as _, ensure};
 
-use super::{cargo_of, folder};
+use super::{cargo_of, facade, folder};
 use crate::servers::{Servers, conda};
 use crate::workspace;
 
@@ -23,6 +23,7 @@ pub(super) fn test() -> anyhow::Result<()> {
     std::fs::copy(workspace::root().join("Cargo.lock"), package().join("Cargo.lock"))?;
     workspace::run(cargo(&["build", "--target", TARGET])?)?;
     run_cases()?;
+    check_without_features()?;
     check_refused_calls()?;
     check_refused_features()
 }
@@ -32,6 +33,11 @@ fn run_cases() -> anyhow::Result<()> {
     let mut runner = cargo(&["run", "--package", "hydracache-browser-runner"])?;
     runner.arg(folder()?.join(TARGET).join("debug/hydracache_browser.wasm")).envs(driver.variables());
     workspace::run(runner)
+}
+
+/// The cases enable features, which most programs lack.
+fn check_without_features() -> anyhow::Result<()> {
+    workspace::run(cargo_of(&RUST, &["check", "--target", TARGET, "--package", &facade()])?)
 }
 
 fn check_refused_calls() -> anyhow::Result<()> {

@@ -1,6 +1,6 @@
 use hydracache::cached;
 
-#[cached(loader)]
+#[cached(name = "at_owner", loader)]
 async fn at_owner(id: u64) -> u64 {
     id
 }
@@ -10,7 +10,7 @@ fn large(id: u64) -> Vec<u64> {
     vec![id]
 }
 
-#[cached(loader, tier_only = |all| all.len() > 100, ttl = "1m", refresh_ahead = "10s")]
+#[cached(name = "both", loader, tier_only = |all| all.len() > 100, ttl = "1m", refresh_ahead = "10s")]
 async fn both(id: u64) -> Vec<u64> {
     vec![id]
 }

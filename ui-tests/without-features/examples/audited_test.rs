@@ -1,3 +1,5 @@
+//! Compiles as a program, but not as a test. trybuild cannot show that, because it builds no tests.
+
 #[hydracache::test(audit)]
 async fn audited() {}
 
