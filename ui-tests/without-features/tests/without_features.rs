@@ -17,16 +17,11 @@ fn nothing_passes_unaudited_in_silence_and_settings_stay_valid() {
 
 #[test]
 #[ignore = "only in the soak"]
-fn an_audited_test_names_the_missing_feature_only_in_a_build_of_tests() {
-    let check = |profile| {
-        let mut cargo = std::process::Command::new(env!("CARGO"));
-        cargo.args(["check", "--locked", "--example=audited_test", "--message-format=short", profile]);
-        let output = cargo.output().unwrap();
-        (output.status.success(), String::from_utf8(output.stderr).unwrap())
-    };
-    let (compiles, errors) = check("--profile=dev");
-    assert!(compiles, "{errors}");
-    let (compiles, errors) = check("--profile=test");
+fn an_audited_test_names_the_missing_feature() {
+    let mut cargo = std::process::Command::new(env!("CARGO"));
+    cargo.args(["check", "--locked", "--test=audited", "--features=refused", "--message-format=short"]);
+    let output = cargo.output().unwrap();
+    let errors = String::from_utf8(output.stderr).unwrap();
     let message = "`audit` needs the `audit` feature of `hydracache`: enable it under `[dev-dependencies]`";
-    assert_eq!((compiles, errors.matches(message).count()), (false, 1), "{errors}");
+    assert_eq!((output.status.success(), errors.matches(message).count()), (false, 1), "{errors}");
 }

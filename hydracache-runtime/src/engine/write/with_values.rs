@@ -191,12 +191,13 @@ mod models {
                 });
                 let (engine, options) =
                     (Arc::clone(&cache.engine), CacheOptions::new().tags(["row", "table"]));
-                let intent =
-                    engine.open_intent(cache.ops().owned_key("key").expect("the key is valid"), None);
+                let intent = engine
+                    .writer()
+                    .open_intent(cache.ops().owned_key("key").expect("the key is valid"), None);
                 source.store(1, SeqCst);
                 let entry = cache
                     .ops()
-                    .outcome(&intent, 1_u64, &ValueFormat::write_only(), (&options, None))
+                    .outcome(&intent, 1_u64, &ValueFormat::write_only(), &options, None)
                     .ok()
                     .flatten();
                 let own = (&*cache.engine, &CacheInvalidation::Tag("row".to_owned()), Initiator::Caller);
