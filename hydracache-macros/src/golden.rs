@@ -17,8 +17,13 @@ fn compare(name: &str, expanded: &TokenStream) {
     let mut printer = Printer::default();
     printer.print(expanded.clone());
     let shown = format!("// {} tokens\n{}\n", count(expanded.clone()), printer.text.trim_end());
-    assert!(!shown.contains("compile_error"), "{shown}");
+    assert_eq!(errors_in(&shown), 0, "{shown}");
     compare_text(name, &shown.replace(env!("CARGO_PKG_VERSION"), "VERSION"));
+}
+
+/// The errors of an expansion, without those that only a build without a feature reports.
+pub(crate) fn errors_in(expanded: &str) -> usize {
+    expanded.matches("compile_error").count() - expanded.matches("needs the `sharing` feature").count()
 }
 
 #[track_caller]

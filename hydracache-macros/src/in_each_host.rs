@@ -5,6 +5,7 @@
 use proc_macro2::{Delimiter, Group, TokenStream, TokenTree};
 use quote::{ToTokens, quote};
 
+use crate::golden::errors_in;
 use crate::host::Host;
 use crate::host::tests::under;
 use crate::{cached, cached_impl, write};
@@ -136,7 +137,7 @@ fn hints_follow_the_inner_attributes_of_a_body() {
 #[test]
 fn an_editor_gets_the_errors_of_the_compiler_for_each_unfinished_option() {
     let errors = |host, form: Form, options: &TokenStream| {
-        under(host, || form(options, &quote!(load()))).to_string().matches("compile_error").count()
+        errors_in(&under(host, || form(options, &quote!(load()))).to_string())
     };
     for (_, example) in cached::ACCEPTED.options {
         let example = Vec::from_iter(example.parse::<TokenStream>().unwrap());
