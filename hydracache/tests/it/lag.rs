@@ -274,6 +274,7 @@ fn lacks_lag(db: &Db) -> u64 {
     db.replica.load(SeqCst)
 }
 
+#[cfg(feature = "audit")]
 #[test]
 fn the_audit_suggests_a_lag_and_respects_one() {
     settled(HydraCache::local().audit(Audit::test()), |clock, db| {

@@ -137,6 +137,7 @@ async fn one_changed_key_sends_the_whole_query_to_the_primary() {
     runtime_over(HydraCache::local().clock(clock.clone()).build()).scope(test).await;
 }
 
+#[cfg(feature = "audit")]
 #[tokio::test]
 async fn an_audited_test_counts_the_same_queries() {
     let desk = Desk::default();
