@@ -29,7 +29,7 @@ const TIMED: usize = 50;
 const ROUNDS: usize = 3;
 
 /// The most bytes that the first cached function may add to a stripped binary.
-const FIRST_FUNCTION_BYTES: f64 = 2_890_000.0;
+const FIRST_FUNCTION_BYTES: f64 = 2_330_000.0;
 
 /// How much larger a program may be that also writes and uses the manual API, but has no second tier.
 const WITHOUT_TIER_RATIO: f64 = 1.18;
