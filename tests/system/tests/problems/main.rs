@@ -52,7 +52,9 @@ fn provoke_and_cure(row: &Row) -> Value {
     assert!(!seen.log.contains("hydracache: "), "{kind}: a program with a log needs no stderr");
 
     let cured = Seen::of(row, true);
-    assert!(cured.problems.iter().all(|line| line.contains("planted")), "{kind}: {cured:#?}");
+    // The scenarios with a Redis URL have no server, and a thread of the tier finds that out at any time.
+    let is_planted = |line: &String| line.contains("planted") || line.contains("no connection to Redis");
+    assert!(cured.problems.iter().all(is_planted), "{kind}: {cured:#?}");
     warning.clone()
 }
 
